@@ -33,11 +33,7 @@ fn set_version() {
     let version = env!("CARGO_PKG_VERSION");
     println!("cargo::rustc-env=FTQUEUE_COMMIT={commit}");
     // Sources without a Git repository have no commit.
-    let version = if commit.is_empty() {
-        version.to_owned()
-    } else {
-        format!("{version}, commit {commit}")
-    };
+    let version = if commit.is_empty() { version.to_owned() } else { format!("{version}, commit {commit}") };
     println!("cargo::rustc-env=FTQUEUE_VERSION={version}");
 }
 

@@ -10,10 +10,7 @@ use std::path::{Path, PathBuf};
 
 /// Returns the path of a target's corpus.
 pub fn path(target: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("corpus")
-        .join(target)
-        .with_extension("hex")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("corpus").join(target).with_extension("hex")
 }
 
 /// Returns the saved inputs of a target.
@@ -65,17 +62,11 @@ pub fn unpack(target: &str, folder: &Path) -> io::Result<()> {
 /// A file cannot be read or written.
 pub fn pack(target: &str, folder: &Path) -> io::Result<()> {
     let files = fs::read_dir(folder)?;
-    save(
-        target,
-        files.map(|file| fs::read(file?.path())).collect::<io::Result<_>>()?,
-    )
+    save(target, files.map(|file| fs::read(file?.path())).collect::<io::Result<_>>()?)
 }
 
 fn bytes(line: &str) -> Option<Vec<u8>> {
     let digits = line.as_bytes();
     let byte = |pair: &[u8]| u8::from_str_radix(std::str::from_utf8(pair).ok()?, 16).ok();
-    digits
-        .len()
-        .is_multiple_of(2)
-        .then(|| digits.chunks(2).map(byte).collect())?
+    digits.len().is_multiple_of(2).then(|| digits.chunks(2).map(byte).collect())?
 }

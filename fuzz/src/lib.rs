@@ -22,12 +22,8 @@ use server::handshake::{ClientHandshake, ConnectionRole, HANDSHAKE_BYTES_MAX, Se
 use sim::file;
 
 /// The node to which the fuzzed log files belong.
-pub const IDENTITY: Identity = Identity {
-    node: NodeId(1),
-    members: 3,
-    member_set: node::wal::MemberSet(0b1110),
-    epoch: Epoch(0),
-};
+pub const IDENTITY: Identity =
+    Identity { node: NodeId(1), members: 3, member_set: node::wal::MemberSet(0b1110), epoch: Epoch(0) };
 
 /// A fuzz target: its name and its function.
 pub type Target = (&'static str, fn(&[u8]));
@@ -60,17 +56,11 @@ pub fn frame(bytes: &[u8]) {
     if let Ok(message) = codec::decode::<ToNode>(bytes) {
         let again = codec::encode(&message);
         // Compared as bytes, because NaN is not equal to itself.
-        assert_eq!(
-            codec::decode::<ToNode>(&again).map(|message| codec::encode(&message)),
-            Ok(again)
-        );
+        assert_eq!(codec::decode::<ToNode>(&again).map(|message| codec::encode(&message)), Ok(again));
     }
     if let Ok(message) = codec::decode::<FromNode>(bytes) {
         let again = codec::encode(&message);
-        assert_eq!(
-            codec::decode::<FromNode>(&again).map(|message| codec::encode(&message)),
-            Ok(again)
-        );
+        assert_eq!(codec::decode::<FromNode>(&again).map(|message| codec::encode(&message)), Ok(again));
     }
 }
 
@@ -79,9 +69,7 @@ pub fn frame(bytes: &[u8]) {
 ///
 /// The bytes are the first file. If they include [`SECOND_FILE`], the second file follows it.
 pub fn wal_file(bytes: &[u8]) {
-    let split = bytes
-        .windows(SECOND_FILE.len())
-        .position(|window| window == SECOND_FILE);
+    let split = bytes.windows(SECOND_FILE.len()).position(|window| window == SECOND_FILE);
     let files = match split {
         Some(end) => [&bytes[..end], &bytes[end + SECOND_FILE.len()..]],
         None => [bytes, &[]],
@@ -96,11 +84,7 @@ pub fn wal_file(bytes: &[u8]) {
     again[found.file] = kept;
     assert_eq!(
         wal::recover(IDENTITY, again),
-        Ok(wal::Recovered {
-            dropped_bytes: 0,
-            file: if kept.is_empty() { 0 } else { found.file },
-            ..found
-        })
+        Ok(wal::Recovered { dropped_bytes: 0, file: if kept.is_empty() { 0 } else { found.file }, ..found })
     );
 }
 
@@ -110,13 +94,7 @@ pub const SECOND_FILE: &[u8] = b"\nand\n";
 /// Reads a saved scenario, with these bytes as the whole file and as its body after a correct checksum. An accepted
 /// scenario must be written again as the same.
 pub fn scenario(bytes: &[u8]) {
-    let summed = [
-        &file::MAGIC[..],
-        &[file::VERSION],
-        &crc32fast::hash(bytes).to_le_bytes(),
-        bytes,
-    ]
-    .concat();
+    let summed = [&file::MAGIC[..], &[file::VERSION], &crc32fast::hash(bytes).to_le_bytes(), bytes].concat();
     for scenario in [file::read(bytes), file::read(&summed)].into_iter().flatten() {
         assert_eq!(file::write(&scenario).map(|bytes| file::read(&bytes)), Ok(Ok(scenario)));
     }
@@ -214,10 +192,7 @@ pub fn cluster_file(bytes: &[u8]) {
 pub fn http_body(bytes: &[u8]) {
     match body::parse::<NewItems>(bytes) {
         Ok(NewItems { items }) => {
-            let again = format!(
-                "{{\"items\":{:?}}}",
-                items.iter().map(|item| item.0).collect::<Vec<_>>()
-            );
+            let again = format!("{{\"items\":{:?}}}", items.iter().map(|item| item.0).collect::<Vec<_>>());
             assert_eq!(body::parse(again.as_bytes()).map(|NewItems { items }| items), Ok(items));
         }
         Err(why) => assert!(why.len() > 15, "{why}"),
@@ -250,10 +225,7 @@ pub fn logs(bytes: &[u8]) {
     if let Ok(given) = given_logs::parse(&String::from_utf8_lossy(bytes)) {
         assert_eq!(given_logs::parse(&given.to_string()).as_ref(), Ok(&given));
         let can_occur = given_logs::report(&given).can_occur == Some(true);
-        assert_eq!(
-            given_logs::witness(&given, given_logs::Ending::AtLogs).is_ok(),
-            can_occur
-        );
+        assert_eq!(given_logs::witness(&given, given_logs::Ending::AtLogs).is_ok(), can_occur);
     }
 }
 
@@ -282,9 +254,8 @@ pub fn patterns(bytes: &[u8]) {
 
 fn show_foreign(bytes: &[u8], patterns: Option<&str>) {
     let mut files = readers::Files::default();
-    let opened = files
-        .add("file", bytes.to_vec())
-        .and_then(|()| viewer::Session::open(files.clone(), patterns, |_| ()));
+    let opened =
+        files.add("file", bytes.to_vec()).and_then(|()| viewer::Session::open(files.clone(), patterns, |_| ()));
     let responses = match opened {
         Ok(mut session) => session.take_responses(),
         Err(problem) => return assert!(problem.to_string().len() > 20),
@@ -294,10 +265,7 @@ fn show_foreign(bytes: &[u8], patterns: Option<&str>) {
     };
     let proofs = report.guarantees.iter().flat_map(|judged| &judged.lines);
     assert!(
-        !report.headline.is_empty()
-            && proofs
-                .into_iter()
-                .all(|(source, _)| files.line(source.place.line).is_some())
+        !report.headline.is_empty() && proofs.into_iter().all(|(source, _)| files.line(source.place.line).is_some())
     );
 }
 

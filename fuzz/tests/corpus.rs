@@ -42,9 +42,7 @@ fn the_corpus_holds_what_this_build_makes() {
         );
     }
     let opened = corpus::read("kept").unwrap();
-    let opened = opened
-        .iter()
-        .filter(|body| recorder::ReplayedRun::of(&recorder::with_head(body)).is_ok());
+    let opened = opened.iter().filter(|body| recorder::ReplayedRun::of(&recorder::with_head(body)).is_ok());
     assert!(opened.count() >= 6, "too few of the saved runs can be opened");
 }
 
@@ -100,22 +98,13 @@ fn seeds() -> [(&'static str, Vec<Vec<u8>>); 15] {
     ];
     let scenarios: Vec<Scenario> = (0..6)
         .map(|seed| {
-            let options = ScenarioOptions {
-                seconds: Some(2),
-                ..ScenarioOptions::default()
-            };
+            let options = ScenarioOptions { seconds: Some(2), ..ScenarioOptions::default() };
             Scenario::drawn(seed, options)
         })
         .collect();
     [
         ("command", lines.iter().map(|line| line.as_bytes().to_vec()).collect()),
-        (
-            "scenario",
-            scenarios
-                .iter()
-                .map(|scenario| file::write(scenario).unwrap())
-                .collect(),
-        ),
+        ("scenario", scenarios.iter().map(|scenario| file::write(scenario).unwrap()).collect()),
         ("wal", scenarios.iter().map(log_of).collect()),
         ("frame", frames()),
         ("episode", scenarios.iter().map(episode_of).collect()),
@@ -124,10 +113,7 @@ fn seeds() -> [(&'static str, Vec<Vec<u8>>); 15] {
         ("cluster-file", cluster_files()),
         ("http-body", bodies.map(|body| body.as_bytes().to_vec()).to_vec()),
         ("lesson", lessons.map(|text| text.as_bytes().to_vec()).to_vec()),
-        (
-            "question",
-            recorder::why::EXAMPLES.map(|text| text.as_bytes().to_vec()).to_vec(),
-        ),
+        ("question", recorder::why::EXAMPLES.map(|text| text.as_bytes().to_vec()).to_vec()),
         ("logs", logs.map(|text| text.as_bytes().to_vec()).to_vec()),
         ("foreign", foreign_files()),
         ("patterns", patterns_with_logs()),
@@ -138,14 +124,12 @@ fn seeds() -> [(&'static str, Vec<Vec<u8>>); 15] {
 /// Returns the messages of handshakes of a client and of a peer.
 fn greetings() -> Vec<Vec<u8>> {
     let (secret, node) = (Secret::new(b"a secret of the fuzzer's".to_vec()), NodeId(3));
-    let said = [ConnectionRole::Client, ConnectionRole::Peer(NodeId(1))]
-        .into_iter()
-        .flat_map(|caller| {
-            let (calling, hello) = ClientHandshake::begin(&secret, "ours", caller, node, [1; 16]);
-            let (_, answer) = ServerHandshake::answer(&secret, "ours", node, [2; 16], &hello).unwrap();
-            let proof = calling.prove(&answer).unwrap();
-            [hello, answer, proof]
-        });
+    let said = [ConnectionRole::Client, ConnectionRole::Peer(NodeId(1))].into_iter().flat_map(|caller| {
+        let (calling, hello) = ClientHandshake::begin(&secret, "ours", caller, node, [1; 16]);
+        let (_, answer) = ServerHandshake::answer(&secret, "ours", node, [2; 16], &hello).unwrap();
+        let proof = calling.prove(&answer).unwrap();
+        [hello, answer, proof]
+    });
     said.map(String::into_bytes).collect()
 }
 
@@ -173,18 +157,12 @@ fn log_of(scenario: &Scenario) -> Vec<u8> {
     let mut bytes = Vec::new();
     for (number, (at, _, operation)) in (1..).zip(scenario.operations.iter().take(8)) {
         let _ = client.submit(*at, operation.clone());
-        let hard_state = HardState {
-            term: Term(number),
-            voted_for: Some(NodeId(1)),
-        };
+        let hard_state = HardState { term: Term(number), voted_for: Some(NodeId(1)) };
         let entries: Vec<_> = client
             .take_requests()
             .into_iter()
             .filter_map(|(_, _, request)| request.command())
-            .map(|command| Entry {
-                term: Term(number),
-                payload: Payload::Command(command),
-            })
+            .map(|command| Entry { term: Term(number), payload: Payload::Command(command) })
             .chain((number == 2).then(|| joint_entry(Term(number))))
             .collect();
         writer.batch(Some(hard_state), None, &entries, &mut bytes);
@@ -208,10 +186,7 @@ fn frames() -> Vec<Vec<u8>> {
     use node::{Node, NodeConfig, NodeInput, NodeOutbox};
     use raft_core::{Config, Instant, Rules, Timing};
     let members: Vec<NodeId> = (1..=3).map(NodeId).collect();
-    let mut frames = vec![
-        codec::encode(&ToNode::SetPaused(true)),
-        codec::encode(&ToNode::Connect { peer: NodeId(2) }),
-    ];
+    let mut frames = vec![codec::encode(&ToNode::SetPaused(true)), codec::encode(&ToNode::Connect { peer: NodeId(2) })];
     frames.extend(written_frames());
     let mut nodes: Vec<Node> = members
         .iter()
@@ -225,13 +200,7 @@ fn frames() -> Vec<Vec<u8>> {
                 compact_after: 2,
             };
             Node::boot(
-                NodeConfig {
-                    options: Options::default(),
-                    raft,
-                    boot: 1,
-                    epoch: Epoch(0),
-                    links: Vec::new(),
-                },
+                NodeConfig { options: Options::default(), raft, boot: 1, epoch: Epoch(0), links: Vec::new() },
                 [&[], &[]],
                 Instant(0),
                 &mut NodeOutbox::default(),
@@ -250,13 +219,7 @@ fn frames() -> Vec<Vec<u8>> {
             nodes[place].step(now, input, &mut out);
             for (to, bytes) in out.frames {
                 frames.push(bytes.clone());
-                inputs.push((
-                    usize::from(to.0) - 1,
-                    NodeInput::Arrive {
-                        from: NodeId(place as u8 + 1),
-                        bytes,
-                    },
-                ));
+                inputs.push((usize::from(to.0) - 1, NodeInput::Arrive { from: NodeId(place as u8 + 1), bytes }));
             }
             inputs.extend(out.sync.map(|write| (place, NodeInput::Synced { write, wall_us: 0 })));
         }
@@ -273,10 +236,7 @@ fn joint() -> Configuration {
 }
 
 fn joint_entry(term: Term) -> Entry<Command> {
-    Entry {
-        term,
-        payload: Payload::Configuration(Box::new(joint())),
-    }
+    Entry { term, payload: Payload::Configuration(Box::new(joint())) }
 }
 
 /// Returns one message of each kind that the extensions of Raft have added.
@@ -284,28 +244,11 @@ fn extension_messages(term: Term) -> [Message<Command>; 7] {
     use raft_core::{AppendEntries, PreVote, PreVoteReply, ReadRound, Rejoin, RejoinReply, RequestVote};
     let (last_log_index, last_log_term, asked_at, nonce) = (LogIndex(9), Term(1), Instant(500), 7);
     [
-        Message::PreVote(PreVote {
-            term,
-            last_log_index,
-            last_log_term,
-            asked_at,
-        }),
-        Message::PreVoteReply(PreVoteReply {
-            term,
-            granted: true,
-            asked_at,
-        }),
+        Message::PreVote(PreVote { term, last_log_index, last_log_term, asked_at }),
+        Message::PreVoteReply(PreVoteReply { term, granted: true, asked_at }),
         Message::TimeoutNow { term },
-        Message::RequestVoteNow(RequestVote {
-            term,
-            last_log_index,
-            last_log_term,
-        }),
-        Message::Rejoin(Rejoin {
-            term,
-            nonce,
-            needs_admission: true,
-        }),
+        Message::RequestVoteNow(RequestVote { term, last_log_index, last_log_term }),
+        Message::Rejoin(Rejoin { term, nonce, needs_admission: true }),
         Message::RejoinReply(Box::new(RejoinReply {
             term,
             nonce,
@@ -359,11 +302,7 @@ fn written_frames() -> impl Iterator<Item = Vec<u8>> {
     });
     [part, reply].into_iter().chain(extension_messages(term)).map(|frame| {
         codec::encode(&Envelope {
-            message: MessageId {
-                from: NodeId(1),
-                boot: 1,
-                number: 7,
-            },
+            message: MessageId { from: NodeId(1), boot: 1, number: 7 },
             epoch: Epoch(0),
             sent_at: Instant(1_000),
             deliver_at: Instant(2_000),
@@ -396,25 +335,14 @@ fn episode_of(scenario: &Scenario) -> Vec<u8> {
     use page_protocol::{Answer, FromRecorder, Question, RunId};
     use story::requests::{EpisodeRequest, Link, Passage};
     let mut recorder = recorder_of(scenario);
-    let passage = Passage {
-        run: RunId(1),
-        from: Instant(300_000),
-        until: Instant(600_000),
-        ..Passage::default()
-    };
+    let passage = Passage { run: RunId(1), from: Instant(300_000), until: Instant(600_000), ..Passage::default() };
     let question = Question::Episode(node::codec::encode(&EpisodeRequest::Link(passage, None)));
     recorder.receive(ToRecorder::Ask { number: 0, question });
-    let Some(FromRecorder::Answer {
-        answer: Answer::Bytes(bytes),
-        ..
-    }) = recorder.recording.take_out().pop()
-    else {
+    let Some(FromRecorder::Answer { answer: Answer::Bytes(bytes), .. }) = recorder.recording.take_out().pop() else {
         panic!("there is no link")
     };
     let link = node::codec::decode::<Option<Link>>(&bytes).unwrap().unwrap();
-    recorder::episode_body_of(link.fragment.split_once('=').unwrap().1)
-        .unwrap()
-        .1
+    recorder::episode_body_of(link.fragment.split_once('=').unwrap().1).unwrap().1
 }
 
 /// Returns what a page would save of that recorder.
@@ -433,11 +361,8 @@ fn bytes_of(part: FilePart) -> Vec<u8> {
 }
 
 fn sample(name: &str) -> String {
-    std::fs::read_to_string(format!(
-        "{}/../crates/own-raft/readers/tests/samples/{name}",
-        env!("CARGO_MANIFEST_DIR")
-    ))
-    .unwrap()
+    std::fs::read_to_string(format!("{}/../crates/own-raft/readers/tests/samples/{name}", env!("CARGO_MANIFEST_DIR")))
+        .unwrap()
 }
 
 fn foreign_files() -> Vec<Vec<u8>> {
@@ -464,21 +389,12 @@ fn foreign_files() -> Vec<Vec<u8>> {
         r#""call","f":"write","value":1"#,
         r#""return","outcome":"ok""#,
     ];
-    let events = kinds
-        .map(|kind| format!("{{\"version\":1,\"node\":\"a\",\"kind\":{kind}}}\n"))
-        .concat();
+    let events = kinds.map(|kind| format!("{{\"version\":1,\"node\":\"a\",\"kind\":{kind}}}\n")).concat();
     let mut files = readers::Files::default();
     files.add("a", others[0].into()).unwrap();
     let gzip = b"\x1f\x8b\x08\x08\0\0\0\0\0\x03n\0\x01\x02\0\xfd\xffa\n\0\0\0\0\0\0\0\0".to_vec();
-    let texts = logs
-        .map(sample)
-        .into_iter()
-        .chain(others.map(str::to_owned))
-        .chain([events]);
-    texts
-        .map(String::into_bytes)
-        .chain([files.bundle(None), gzip])
-        .collect()
+    let texts = logs.map(sample).into_iter().chain(others.map(str::to_owned)).chain([events]);
+    texts.map(String::into_bytes).chain([files.bundle(None), gzip]).collect()
 }
 
 fn patterns_with_logs() -> Vec<Vec<u8>> {
@@ -490,9 +406,7 @@ fn patterns_with_logs() -> Vec<Vec<u8>> {
         "node: S{node}\nappend: applies {index} = {command}\ncommit: applies {index}",
         "length: T{last}\nsend: to {to}\nignore: TIMR\nstart: starts\nguessed: yes",
     ];
-    patterns
-        .map(|patterns| format!("{patterns}\nand\n{log}").into_bytes())
-        .into()
+    patterns.map(|patterns| format!("{patterns}\nand\n{log}").into_bytes()).into()
 }
 
 fn messages_of_programs() -> Vec<Vec<u8>> {

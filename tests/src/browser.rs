@@ -78,22 +78,11 @@ impl Driver {
             Engine::WebKit => {
                 let port = free_port();
                 let process = command.arg(format!("--port={port}")).stdout(Stdio::null()).spawn();
-                (
-                    port,
-                    process.unwrap_or_else(|error| panic!("{error}: {}", missing(engine))),
-                )
+                (port, process.unwrap_or_else(|error| panic!("{error}: {}", missing(engine))))
             }
         };
-        eventually(10.0, "the driver listens", || {
-            TcpStream::connect((Ipv4Addr::LOCALHOST, port)).ok()
-        });
-        Driver {
-            engine,
-            _group: group,
-            process,
-            screen,
-            address: format!("http://127.0.0.1:{port}"),
-        }
+        eventually(10.0, "the driver listens", || TcpStream::connect((Ipv4Addr::LOCALHOST, port)).ok());
+        Driver { engine, _group: group, process, screen, address: format!("http://127.0.0.1:{port}") }
     }
 
     pub(crate) fn engine(&self) -> Engine {
@@ -105,10 +94,7 @@ impl Driver {
         let browser = WebDriver::new(&self.address, capabilities(self.engine, manners, shell))
             .await
             .unwrap_or_else(|error| panic!("{} starts no browser: {error}", self.engine.driver()));
-        browser
-            .set_script_timeout(Duration::from_secs(SCRIPT_SECONDS_MAX))
-            .await
-            .expect("a timeout can be set");
+        browser.set_script_timeout(Duration::from_secs(SCRIPT_SECONDS_MAX)).await.expect("a timeout can be set");
         self.set_up(&browser).await;
         browser
     }
@@ -117,10 +103,7 @@ impl Driver {
     pub(crate) async fn set_up(&self, browser: &WebDriver) {
         if self.engine != Engine::Chromium {
             let (width, height) = WINDOW;
-            browser
-                .set_window_rect(0, 0, width, height)
-                .await
-                .expect("a window has a size");
+            browser.set_window_rect(0, 0, width, height).await.expect("a window has a size");
         }
     }
 
@@ -160,10 +143,7 @@ impl Screen {
         BufReader::new(process.stdout.take().expect("a pipe"))
             .read_line(&mut number)
             .expect("Xvfb says which screen it is");
-        Screen {
-            process,
-            name: format!(":{}", number.trim()),
-        }
+        Screen { process, name: format!(":{}", number.trim()) }
     }
 }
 
@@ -247,9 +227,7 @@ fn capabilities(engine: Engine, manners: Manners, shell: Option<&Path>) -> Capab
         let flags = asked["goog:chromeOptions"]["args"].as_array_mut().expect("a list");
         flags.push(json!("--js-flags=--wasm-tiering-budget=200000000"));
     }
-    let Value::Object(asked) = asked else {
-        unreachable!("an object")
-    };
+    let Value::Object(asked) = asked else { unreachable!("an object") };
     asked.into()
 }
 
@@ -289,10 +267,7 @@ fn free_port() -> u16 {
 }
 
 fn missing(engine: Engine) -> String {
-    format!(
-        "`cargo xtask test --only {}` installs what is missing on Debian",
-        engine.name()
-    )
+    format!("`cargo xtask test --only {}` installs what is missing on Debian", engine.name())
 }
 
 fn end(process: &mut Child) {

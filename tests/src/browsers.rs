@@ -31,10 +31,7 @@ pub(crate) struct Turn {
 impl Browsers {
     pub(crate) const fn new(places: usize) -> Browsers {
         let open = Vec::new();
-        Browsers {
-            free: Mutex::new(Free { empty: places, open }),
-            changed: Condvar::new(),
-        }
+        Browsers { free: Mutex::new(Free { empty: places, open }), changed: Condvar::new() }
     }
 
     /// Waits for a free place.

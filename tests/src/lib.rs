@@ -126,10 +126,7 @@ pub fn eventually<T>(seconds_max: f64, what: &str, mut look: impl FnMut() -> Opt
         if let Some(found) = look() {
             return found;
         }
-        assert!(
-            started.elapsed().as_secs_f64() < seconds_max,
-            "not within {seconds_max} s: {what}"
-        );
+        assert!(started.elapsed().as_secs_f64() < seconds_max, "not within {seconds_max} s: {what}");
         std::thread::sleep((started.elapsed() / 4).clamp(PAUSE_MIN, PAUSE_MAX));
     }
 }

@@ -53,10 +53,7 @@ pub struct Status {
 
 /// A node in [`Status`].
 #[derive(Clone, Debug, Deserialize)]
-#[expect(
-    missing_docs,
-    reason = "each is named as in the Raft paper, or as in `node::protocol::Status`"
-)]
+#[expect(missing_docs, reason = "each is named as in the Raft paper, or as in `node::protocol::Status`")]
 pub struct Node {
     pub id: u8,
     pub role: String,
@@ -100,10 +97,7 @@ impl Status {
     /// Returns one node.
     #[track_caller]
     pub fn node(&self, id: u8) -> &Node {
-        self.nodes
-            .iter()
-            .find(|node| node.id == id)
-            .unwrap_or_else(|| panic!("there is no node {id} in {self:?}"))
+        self.nodes.iter().find(|node| node.id == id).unwrap_or_else(|| panic!("there is no node {id} in {self:?}"))
     }
 
     /// Returns the running nodes.
@@ -120,20 +114,11 @@ impl Page {
 
     /// Starts a browser, and opens the page at an address that some other program serves.
     pub(crate) fn open_at(manners: Manners, address: String, query: &str) -> Page {
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .expect("a runtime");
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
         let driver = Driver::start(Engine::of_environment());
         let shell = shell::for_this_test().filter(|_| manners == Manners::Usual);
         let browser = runtime.block_on(driver.browser(manners, shell.as_deref()));
-        let page = Page {
-            runtime,
-            driver,
-            browser,
-            shell,
-            address,
-        };
+        let page = Page { runtime, driver, browser, shell, address };
         page.go(query);
         page
     }
@@ -174,9 +159,7 @@ impl Page {
 
     /// Opens any address, without waiting for a cluster.
     pub fn load(&self, address: &str) {
-        self.runtime
-            .block_on(self.browser.goto(layout::address(address)))
-            .expect("the address is served");
+        self.runtime.block_on(self.browser.goto(layout::address(address))).expect("the address is served");
     }
 
     /// Reloads the page as a person does.
@@ -189,18 +172,14 @@ impl Page {
                 left.ok().filter(|left| *left == true)
             });
         } else {
-            self.runtime
-                .block_on(self.browser.refresh())
-                .expect("the page is served");
+            self.runtime.block_on(self.browser.refresh()).expect("the page is served");
         }
         self.wait_until_open();
     }
 
     /// Goes back in the tab's history, without waiting for a cluster.
     pub fn back(&self) {
-        self.runtime
-            .block_on(self.browser.back())
-            .expect("there is a page before this one");
+        self.runtime.block_on(self.browser.back()).expect("there is a page before this one");
     }
 
     fn wait_until_open(&self) {
@@ -245,12 +224,7 @@ impl Page {
     }
 
     pub(crate) fn close(self) {
-        let Page {
-            runtime,
-            driver,
-            browser,
-            ..
-        } = self;
+        let Page { runtime, driver, browser, .. } = self;
         let _ = runtime.block_on(browser.quit());
         drop(driver);
     }
@@ -261,8 +235,7 @@ impl Page {
     /// Runs the body of an async function in the page and returns its result.
     #[track_caller]
     pub fn eval(&self, body: &str) -> Value {
-        self.try_eval(body)
-            .unwrap_or_else(|error| panic!("{error}\nin: {body}"))
+        self.try_eval(body).unwrap_or_else(|error| panic!("{error}\nin: {body}"))
     }
 
     /// Like [`Page::eval`], but an exception becomes an error with its message.
@@ -273,10 +246,8 @@ impl Page {
                (value) => done({{ value: value === undefined ? null : value }}),
                (error) => done({{ error: String((error && error.message) || error) }}));"
         );
-        let answer = self
-            .runtime
-            .block_on(self.browser.execute_async(script, Vec::new()))
-            .map_err(|error| error.to_string())?;
+        let answer =
+            self.runtime.block_on(self.browser.execute_async(script, Vec::new())).map_err(|error| error.to_string())?;
         match answer.json() {
             Value::Object(answer) if answer.contains_key("error") => {
                 Err(answer["error"].as_str().unwrap_or_default().to_owned())
@@ -351,9 +322,7 @@ impl Page {
     /// Waits for another leader than `old`.
     #[track_caller]
     pub fn other_leader_within(&self, seconds_max: f64, old: u8) -> u8 {
-        eventually(seconds_max, "another leader", || {
-            self.status().leader.filter(|&leader| leader != old)
-        })
+        eventually(seconds_max, "another leader", || self.status().leader.filter(|&leader| leader != old))
     }
 
     /// Removes all items of a queue and returns them in order.
@@ -484,9 +453,7 @@ impl Page {
     #[track_caller]
     pub fn type_into(&self, selector: &str, keys: impl AsRef<str>) {
         let element = self.find(selector);
-        self.runtime
-            .block_on(element.send_keys(keys.as_ref()))
-            .expect("keys can be typed");
+        self.runtime.block_on(element.send_keys(keys.as_ref())).expect("keys can be typed");
     }
 
     /// Presses keys where the focus is.
@@ -501,12 +468,7 @@ impl Page {
     #[track_caller]
     pub fn press_with_shift(&self, keys: &str) {
         const SHIFT: char = '\u{e008}';
-        let pressed = self
-            .browser
-            .action_chain()
-            .key_down(SHIFT)
-            .send_keys(keys)
-            .key_up(SHIFT);
+        let pressed = self.browser.action_chain().key_down(SHIFT).send_keys(keys).key_up(SHIFT);
         self.runtime.block_on(pressed.perform()).expect("keys can be pressed");
     }
 
@@ -520,13 +482,9 @@ impl Page {
     /// Does something in the page's first frame.
     #[track_caller]
     pub fn in_frame<T>(&self, act: impl FnOnce() -> T) -> T {
-        self.runtime
-            .block_on(self.browser.enter_frame(0))
-            .expect("there is a frame");
+        self.runtime.block_on(self.browser.enter_frame(0)).expect("there is a frame");
         let result = act();
-        self.runtime
-            .block_on(self.browser.enter_default_frame())
-            .expect("the page is there");
+        self.runtime.block_on(self.browser.enter_default_frame()).expect("the page is there");
         result
     }
 
@@ -544,9 +502,7 @@ impl Page {
     pub fn role_of(&self, name: &str) -> String {
         let tree = self.command("Accessibility.getFullAXTree", serde_json::json!({}));
         let nodes = tree["nodes"].as_array().expect("the accessibility tree has nodes");
-        let found = nodes
-            .iter()
-            .find(|node| node["name"]["value"] == name && node["ignored"] != true);
+        let found = nodes.iter().find(|node| node["name"]["value"] == name && node["ignored"] != true);
         let role = found.unwrap_or_else(|| panic!("nothing is named {name}"))["role"]["value"].as_str();
         role.unwrap_or_default().to_owned()
     }
@@ -555,17 +511,11 @@ impl Page {
     pub fn in_another_tab(&self, address: &str, act: impl FnOnce()) {
         let first = self.runtime.block_on(self.browser.window()).expect("a window");
         let second = self.runtime.block_on(self.browser.new_tab()).expect("a tab");
-        self.runtime
-            .block_on(self.browser.switch_to_window(second))
-            .expect("the driver can switch tabs");
+        self.runtime.block_on(self.browser.switch_to_window(second)).expect("the driver can switch tabs");
         self.load(address);
         act();
-        self.runtime
-            .block_on(self.browser.close_window())
-            .expect("a tab can be closed");
-        self.runtime
-            .block_on(self.browser.switch_to_window(first))
-            .expect("the first tab is there");
+        self.runtime.block_on(self.browser.close_window()).expect("a tab can be closed");
+        self.runtime.block_on(self.browser.switch_to_window(first)).expect("the first tab is there");
     }
 
     /// Returns the current tab.
@@ -583,16 +533,12 @@ impl Page {
 
     /// Switches to a tab.
     pub fn look_at(&self, tab: &Tab) {
-        self.runtime
-            .block_on(self.browser.switch_to_window(tab.0.clone()))
-            .expect("the driver can switch tabs");
+        self.runtime.block_on(self.browser.switch_to_window(tab.0.clone())).expect("the driver can switch tabs");
     }
 
     /// Closes the current tab and switches to `next`.
     pub fn close_tab(&self, next: &Tab) {
-        self.runtime
-            .block_on(self.browser.close_window())
-            .expect("a tab can be closed");
+        self.runtime.block_on(self.browser.close_window()).expect("a tab can be closed");
         self.look_at(next);
     }
 
@@ -655,9 +601,7 @@ impl Page {
             // WebDriver sets the size of the window with its toolbars.
             let toolbars = self.eval("return Math.max(0, outerHeight - innerHeight)");
             let height = height + toolbars.as_u64().unwrap_or_default() as u32;
-            self.runtime
-                .block_on(self.browser.set_window_rect(0, 0, width, height))
-                .expect("a window can be resized");
+            self.runtime.block_on(self.browser.set_window_rect(0, 0, width, height)).expect("a window can be resized");
             return;
         }
         let metrics = serde_json::json!({ "width": width, "height": height, "deviceScaleFactor": 1, "mobile": false });
@@ -677,10 +621,7 @@ impl Page {
     /// Tells the page that a person prefers reduced motion.
     pub fn reduce_motion(&self) {
         let features = serde_json::json!([{ "name": "prefers-reduced-motion", "value": "reduce" }]);
-        self.command(
-            "Emulation.setEmulatedMedia",
-            serde_json::json!({ "features": features }),
-        );
+        self.command("Emulation.setEmulatedMedia", serde_json::json!({ "features": features }));
     }
 
     /// Touches the middle of an element with a finger, when it is visible and nothing covers it.
@@ -701,10 +642,7 @@ impl Page {
             return self.tap_by_webdriver(&point);
         }
         for (kind, points) in [("touchStart", vec![point]), ("touchEnd", Vec::new())] {
-            self.command(
-                "Input.dispatchTouchEvent",
-                serde_json::json!({ "type": kind, "touchPoints": points }),
-            );
+            self.command("Input.dispatchTouchEvent", serde_json::json!({ "type": kind, "touchPoints": points }));
         }
     }
 
@@ -766,16 +704,12 @@ impl Page {
 
     /// Saves a screenshot of the page.
     pub fn picture(&self, path: &Path) {
-        self.runtime
-            .block_on(self.browser.screenshot(path))
-            .expect("a picture can be written");
+        self.runtime.block_on(self.browser.screenshot(path)).expect("a picture can be written");
     }
 
     fn command(&self, name: &str, parameters: Value) -> Value {
         assert_eq!(self.engine(), Engine::Chromium, "{name} is a command of Chromium's");
-        self.runtime
-            .block_on(self.browser.cdp().send_raw(name, parameters))
-            .expect("Chromium knows the command")
+        self.runtime.block_on(self.browser.cdp().send_raw(name, parameters)).expect("Chromium knows the command")
     }
 }
 

@@ -109,10 +109,7 @@ impl Site {
     /// Serves the same files at a new address, through a slow connection.
     pub fn far_away(&self, pace: Pace) -> Site {
         let server = SiteServer::start(0).expect("a port is free");
-        server.serve(Hosted {
-            is_immutable: true,
-            ..Hosted::at_root(self.folder.clone())
-        });
+        server.serve(Hosted { is_immutable: true, ..Hosted::at_root(self.folder.clone()) });
         let port = server.port();
         Site {
             folder: self.folder.clone(),
@@ -209,18 +206,8 @@ impl Site {
                 break (port, server);
             }
         };
-        server.serve(Hosted {
-            path: path.to_owned(),
-            ..Hosted::at_root(folder.clone())
-        });
-        Site {
-            folder,
-            host: "127.0.0.1",
-            path,
-            server: Some(server).into(),
-            port: port.into(),
-            is_copy,
-        }
+        server.serve(Hosted { path: path.to_owned(), ..Hosted::at_root(folder.clone()) });
+        Site { folder, host: "127.0.0.1", path, server: Some(server).into(), port: port.into(), is_copy }
     }
 }
 

@@ -65,11 +65,7 @@ fn join(browser: &TcpStream, server: u16, pace: Pace, free_at: &Mutex<Instant>) 
             *free_at = (*free_at).max(Instant::now()) + carried;
             *free_at
         };
-        if count == 0
-            || sender
-                .send((left_at + pace.round_trip, chunk[..count].to_vec()))
-                .is_err()
-        {
+        if count == 0 || sender.send((left_at + pace.round_trip, chunk[..count].to_vec())).is_err() {
             return Ok(());
         }
     }

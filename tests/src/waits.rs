@@ -40,8 +40,6 @@ impl Page {
     pub fn recorder_within(&self, seconds_max: f64) {
         // Only the recorder can answer this question. The controls of the timeline are there before it.
         self.eval("window.hasRecorder = false; ftqueue.past().then(() => { window.hasRecorder = true; });");
-        wait_until(seconds_max, "the recorder", || {
-            self.eval("return window.hasRecorder") == true
-        });
+        wait_until(seconds_max, "the recorder", || self.eval("return window.hasRecorder") == true);
     }
 }

@@ -30,12 +30,9 @@ pub(crate) fn serious(page: &Page, axe: &str) -> Value {
 fn nothing_serious_is_found_in_any_mode() {
     let path = std::env::var_os("FTQUEUE_AXE").expect("`cargo xtask test --only browser` installs axe-core");
     let axe = std::fs::read_to_string(path).expect("axe-core can be read");
-    for (query, width, height) in [
-        ("?theme=dark", 1440, 900),
-        ("?theme=light", 1440, 900),
-        ("?theme=light", 380, 800),
-        ("?theme=dark", 720, 450),
-    ] {
+    for (query, width, height) in
+        [("?theme=dark", 1440, 900), ("?theme=light", 1440, 900), ("?theme=light", 380, 800), ("?theme=dark", 720, 450)]
+    {
         drive(query, |page| {
             page.resize(width, height);
             page.leader_within(10.0);
@@ -55,9 +52,7 @@ fn nothing_serious_is_found_in_any_mode() {
             page.shows_within(10.0, ".mode", "Branch");
             presses(page, "compare 0");
             eventually(10.0, "a comparison", || {
-                page.eval("return !!document.querySelector('.comparison')")
-                    .as_bool()
-                    .filter(|is_there| *is_there)
+                page.eval("return !!document.querySelector('.comparison')").as_bool().filter(|is_there| *is_there)
             });
             well("comparing");
             for (opens, dialog) in [("[aria-label=Help]", "help"), (".verdict", "guarantees")] {

@@ -52,16 +52,9 @@ fn each_alteration_starts_a_labelled_branch_and_leaves_the_cluster_alone(page: &
         page.click(&format!("[data-alter={name}] button"));
     };
     alter("next-index", "99");
-    assert!(
-        page.text("#alter-dialog").contains("nextIndex"),
-        "the log is shorter, so the dialog stays"
-    );
+    assert!(page.text("#alter-dialog").contains("nextIndex"), "the log is shorter, so the dialog stays");
     alter("next-index", "1");
-    says(
-        page,
-        ".notice.altered",
-        &format!("nextIndex of Node {leader} for Node {follower} to 1"),
-    );
+    says(page, ".notice.altered", &format!("nextIndex of Node {leader} for Node {follower} to 1"));
     says(page, ".notice.altered", "No guarantee is violated");
     says(page, ".top > .ablated", "altered");
     says(page, ".runs", "altered");
@@ -84,28 +77,21 @@ fn each_alteration_starts_a_labelled_branch_and_leaves_the_cluster_alone(page: &
 
 #[test]
 fn learn_leads_to_alterations_and_a_phone_keeps_the_ring_in_a_branch() {
-    drive(
-        "?view=simple&speed=1&nodes=3&election_min=3000&election_max=4000",
-        |page| {
-            recorded_leader(page);
-            page.click(".top .learn");
-            page.type_into("#gallery input[type=search]", "removed leader early");
-            says(
-                page,
-                "#gallery [data-part=tools]",
-                "let a removed leader step down early",
-            );
-            page.click("#gallery [data-do=what-if]");
-            page.click(".what-if-tools summary");
-            page.click("[data-do=alter-run]");
-            page.click("[data-alter=next-index] button");
-            says(page, ".notice.altered", "costs messages");
-            page.resize(380, 800);
-            wait_until(10.0, "the ring", || {
-                page.eval("return document.querySelector('.cluster').offsetHeight > 400") == true
-            });
-            page.click("[data-do=back-to-now]");
-            back_in_the_present(page);
-        },
-    );
+    drive("?view=simple&speed=1&nodes=3&election_min=3000&election_max=4000", |page| {
+        recorded_leader(page);
+        page.click(".top .learn");
+        page.type_into("#gallery input[type=search]", "removed leader early");
+        says(page, "#gallery [data-part=tools]", "let a removed leader step down early");
+        page.click("#gallery [data-do=what-if]");
+        page.click(".what-if-tools summary");
+        page.click("[data-do=alter-run]");
+        page.click("[data-alter=next-index] button");
+        says(page, ".notice.altered", "costs messages");
+        page.resize(380, 800);
+        wait_until(10.0, "the ring", || {
+            page.eval("return document.querySelector('.cluster').offsetHeight > 400") == true
+        });
+        page.click("[data-do=back-to-now]");
+        back_in_the_present(page);
+    });
 }

@@ -96,10 +96,7 @@ fn a_note_without_its_enter_survives_a_reload() {
 fn a_mistake_in_the_address_is_named() {
     drive("?nodes=1&verdict=is_up_to_date = true && false", |page| {
         says(page, ".notices", "an & cuts it short");
-        assert_eq!(
-            page.eval("return document.querySelector('.rule-row[data-changed]')"),
-            serde_json::Value::Null
-        );
+        assert_eq!(page.eval("return document.querySelector('.rule-row[data-changed]')"), serde_json::Value::Null);
         page.go("?nodes=1&lang=de&edit=copies_needed = voters / 2 + 2");
         says(page, ".notices", "+ als %2B");
         page.go("?nodes=1&lang=en&learn=nosuch");

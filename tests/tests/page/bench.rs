@@ -89,11 +89,7 @@ fn pictures_and_looks() {
         );
         let timings = page.eval("return await ftqueue.timings()");
         let mb = timings["tape_bytes"].as_f64().unwrap_or(0.0) / 1e6;
-        tell(
-            &format!("a random instant of ten minutes, {mb:.0} MB"),
-            &timings,
-            "look",
-        );
+        tell(&format!("a random instant of ten minutes, {mb:.0} MB"), &timings, "look");
     });
 }
 
@@ -103,15 +99,11 @@ fn pictures_and_looks() {
 #[ignore = "a measurement: cargo xtask bench"]
 fn first_leader() {
     const VISITS: u32 = 7;
-    let far = Pace {
-        bits_a_second: 9e6,
-        round_trip: Duration::from_millis(60),
-    };
+    let far = Pace { bits_a_second: 9e6, round_trip: Duration::from_millis(60) };
     let site = Site::compressed("first-leader");
-    for (key, place, pace) in [
-        ("first_leader_ms", "beside the site", None),
-        ("first_leader_far_ms", "at 9 Mbit/s and 60 ms", Some(far)),
-    ] {
+    for (key, place, pace) in
+        [("first_leader_ms", "beside the site", None), ("first_leader_far_ms", "at 9 Mbit/s and 60 ms", Some(far))]
+    {
         let (mut leader_ms, mut panels_ms) = (Vec::new(), Vec::new());
         for _ in 0..VISITS {
             let visit = |page: &Page| {
@@ -254,10 +246,7 @@ fn slow_motion() {
         figure("slow_motion_frames_per_s", rate);
         println!("slow motion, in seconds: pushes {pushes:.1?}, elections {elections:.1?}; {rate:.1} frames a second");
         println!("slow motion draws {frames} of the browser's {all} frames");
-        println!(
-            "that is {:.2} times the {empty_rate} frames a second of an empty page",
-            rate / empty_rate
-        );
+        println!("that is {:.2} times the {empty_rate} frames a second of an empty page", rate / empty_rate);
     });
 }
 
@@ -346,11 +335,7 @@ fn recording() {
     let mean = |rates: &[f64]| rates.iter().sum::<f64>() / rates.len() as f64;
     let costs = |rates: &[f64]| (1.0 - mean(rates) / mean(&without)) * 100.0;
     println!("operations a second: not recorded {without:.0?}, recorded {hidden:.0?}, and drawn {seen:.0?}");
-    println!(
-        "recording costs {:.1} % of {:.0} operations a second",
-        costs(&hidden),
-        mean(&without)
-    );
+    println!("recording costs {:.1} % of {:.0} operations a second", costs(&hidden), mean(&without));
     println!("with the timeline drawn, too, {:.1} %", costs(&seen));
 }
 
@@ -374,11 +359,7 @@ fn links_to_episodes() {
             page.click(&leader);
             story_of(page, "You crashed");
             links.push(link_to_last_episode(page));
-            for button in [
-                ".cluster [data-do=what-if]",
-                "[data-do=offer]",
-                "[open] [data-do=pair-link]",
-            ] {
+            for button in [".cluster [data-do=what-if]", "[data-do=offer]", "[open] [data-do=pair-link]"] {
                 page.click(button);
             }
             links.push(copied(page));
@@ -387,16 +368,9 @@ fn links_to_episodes() {
             story_of(page, "You started");
         }
     });
-    let far = Pace {
-        bits_a_second: 9e6,
-        round_trip: Duration::from_millis(60),
-    };
+    let far = Pace { bits_a_second: 9e6, round_trip: Duration::from_millis(60) };
     for (key, link, shows) in [
-        (
-            "episode_plays_far_ms",
-            &links[1],
-            "html:not([data-link]) .sentence mark:not([hidden])",
-        ),
+        ("episode_plays_far_ms", &links[1], "html:not([data-link]) .sentence mark:not([hidden])"),
         ("what_if_plays_far_ms", &links[2], "#side-by-side[open]"),
     ] {
         let mut times_ms = Vec::new();

@@ -23,10 +23,7 @@ const RECORDER: &str = r#"{
 /// their crash.
 #[test]
 fn no_effect_stands_before_its_cause() {
-    let site = Site::with_scripts(
-        "moved-clocks",
-        &[("worker.js", NODES), ("recorder-worker.js", RECORDER)],
-    );
+    let site = Site::with_scripts("moved-clocks", &[("worker.js", NODES), ("recorder-worker.js", RECORDER)]);
     drive_site(&site, "?nodes=5", |page| {
         page.leader_within(20.0);
         page.value_of("create_queue 7");
@@ -58,10 +55,7 @@ fn no_effect_stands_before_its_cause() {
         let gained = ahead_ms(page) - ahead_before;
         assert!(gained < 3_000.0, "virtual time has run {gained:.0} ms ahead");
         let text = export(page);
-        let events: Vec<Value> = text
-            .lines()
-            .map(|line| serde_json::from_str(line).expect("a line is JSON"))
-            .collect();
+        let events: Vec<Value> = text.lines().map(|line| serde_json::from_str(line).expect("a line is JSON")).collect();
         let wrong = effects_before_causes(&events);
         assert!(wrong.is_empty(), "{wrong}");
         let pushed = page.eval("return window.pushed").as_u64().unwrap_or(0);
@@ -133,9 +127,7 @@ fn push_and_crash_the_leader(page: &Page) {
 
 /// Returns how far virtual time is ahead of the page's own clock, in milliseconds.
 fn ahead_ms(page: &Page) -> f64 {
-    page.eval("return (await ftqueue.status()).now_ms - performance.now()")
-        .as_f64()
-        .unwrap_or(f64::NAN)
+    page.eval("return (await ftqueue.status()).now_ms - performance.now()").as_f64().unwrap_or(f64::NAN)
 }
 
 /// Returns the run as JSON Lines, as the page saves it.
@@ -145,11 +137,7 @@ fn export(page: &Page) -> String {
          URL.createObjectURL = blob => { window.saved = blob; return own.call(URL, blob); };",
     );
     presses(page, "make jsonl");
-    eventually(20.0, "the export", || {
-        page.eval("return await window.saved?.text()")
-            .as_str()
-            .map(str::to_owned)
-    })
+    eventually(20.0, "the export", || page.eval("return await window.saved?.text()").as_str().map(str::to_owned))
 }
 
 fn pushes_go_on(page: &Page) {
@@ -212,10 +200,9 @@ fn effects_before_causes(events: &[Value]) -> String {
                     note(event, *since, "after its crash");
                 }
             }
-            Some("invoked") => drop(calls.insert(
-                event["call"].as_u64(),
-                event["operation"].as_str().unwrap_or_default().to_owned(),
-            )),
+            Some("invoked") => {
+                drop(calls.insert(event["call"].as_u64(), event["operation"].as_str().unwrap_or_default().to_owned()))
+            }
             Some("returned") if !event["result"]["Ok"].is_null() => {
                 let operation = calls.get(&event["call"].as_u64()).cloned().unwrap_or_default();
                 if operation.starts_with("push") {

@@ -51,8 +51,7 @@ fn names_that_others_rely_on(page: &Page) {
     let leader = page.leader_within(5.0);
     let term = page.status().term;
     wait_until(5.0, "the leader's name", || {
-        page.names("[data-node]")
-            .contains(&format!("Node {leader}, leader, term {term}"))
+        page.names("[data-node]").contains(&format!("Node {leader}, leader, term {term}"))
     });
     assert_eq!(page.names("[data-node]").len(), 5);
     for (role, name) in [("textbox", "Command"), ("log", "Results"), ("slider", "Timeline")] {
@@ -60,16 +59,7 @@ fn names_that_others_rely_on(page: &Page) {
     }
     let mut cards: Vec<String> = page.names(".node-more");
     cards.sort();
-    assert_eq!(
-        cards,
-        [
-            "Card of Node 1",
-            "Card of Node 2",
-            "Card of Node 3",
-            "Card of Node 4",
-            "Card of Node 5"
-        ]
-    );
+    assert_eq!(cards, ["Card of Node 1", "Card of Node 2", "Card of Node 3", "Card of Node 4", "Card of Node 5"]);
     let links = page.names("button.link");
     assert_eq!(links.len(), 10);
     assert!(links.contains(&"Link Node 2 – Node 5, open".to_owned()), "{links:?}");
@@ -106,23 +96,17 @@ fn a_click_crashes_and_another_restarts(page: &Page) {
     let leader = page.leader_within(5.0);
     let node = format!("[data-node=\"{leader}\"]");
     page.click(&node);
-    wait_until(2.0, "the node is crashed", || {
-        page.status().node(leader).role == "crashed"
-    });
+    wait_until(2.0, "the node is crashed", || page.status().node(leader).role == "crashed");
     page.other_leader_within(5.0, leader);
     page.click(&node);
-    wait_until(5.0, "the node follows", || {
-        page.status().node(leader).role == "follower"
-    });
+    wait_until(5.0, "the node follows", || page.status().node(leader).role == "follower");
 }
 
 fn a_repair_leaves_the_links_to_isolated_nodes_cut(page: &Page) {
     page.leader_within(5.0);
     let becomes = |one: u8, other: u8, state: &str| {
         let name = format!("Link Node {one} – Node {other}, {state}");
-        wait_until(2.0, &name, || {
-            page.names(&format!("button.link[aria-label='{name}']")).len() == 1
-        });
+        wait_until(2.0, &name, || page.names(&format!("button.link[aria-label='{name}']")).len() == 1);
     };
     page.choose(1, "Isolate");
     page.choose(2, "Isolate");
@@ -148,22 +132,12 @@ fn time_stands_steps_and_runs_slowly(page: &Page) {
         let now_ms = page.status().now_ms;
         (now_ms >= stood + 9.9).then_some(now_ms)
     });
-    throughout(0.5, || {
-        assert!(
-            page.status().now_ms - stood < 10.1,
-            "a step is 10 ms, not {}",
-            stepped - stood
-        )
-    });
+    throughout(0.5, || assert!(page.status().now_ms - stood < 10.1, "a step is 10 ms, not {}", stepped - stood));
     page.set_time_running(true);
     let before = page.status();
     let rate = page.speed_during(200.0);
     assert!((0.08..0.12).contains(&rate), "a tenth of real time, not {rate:.3}");
-    assert_eq!(
-        page.status().term,
-        before.term,
-        "no election, since the nodes' time is as slow"
-    );
+    assert_eq!(page.status().term, before.term, "no election, since the nodes' time is as slow");
 }
 
 /// Needs a tenth of real time, a console without results, and a cluster without queues.
@@ -172,26 +146,19 @@ fn response_times_are_in_the_time_of_the_cluster(page: &Page) {
     let answer = page.eval("return ftqueue.submit('create_queue 7')");
     let virtual_ms = answer["virtual_ms"].as_f64().expect("a number");
     assert!(answer["wall_ms"].as_f64() > Some(3.0 * virtual_ms), "{answer}");
-    let shown = eventually(5.0, "a response time", || {
-        Some(page.text(".results .meta")).filter(|text| text.ends_with("ms"))
-    });
+    let shown =
+        eventually(5.0, "a response time", || Some(page.text(".results .meta")).filter(|text| text.ends_with("ms")));
     assert_eq!(shown, format!("{virtual_ms:.1} ms"));
 
     page.click_text("summary", "Load");
     let before = page.status().commit_index;
     page.click_text(".load button", "Start load");
-    wait_until(60.0, "the load is committed", || {
-        page.status().commit_index > before + 40
-    });
+    wait_until(60.0, "the load is committed", || page.status().commit_index > before + 40);
     page.click_text(".load button", "Stop load");
     let median_ms = eventually(5.0, "a row", || {
-        page.eval("return parseFloat(document.querySelector('.outcomes td:nth-child(4)')?.textContent)")
-            .as_f64()
+        page.eval("return parseFloat(document.querySelector('.outcomes td:nth-child(4)')?.textContent)").as_f64()
     });
-    assert!(
-        median_ms < 4.0 * virtual_ms,
-        "{median_ms} ms, and one alone took {virtual_ms} ms"
-    );
+    assert!(median_ms < 4.0 * virtual_ms, "{median_ms} ms, and one alone took {virtual_ms} ms");
     // The queue of the load is not among a person's own.
     page.click(".all-queues summary");
     page.shows_within(5.0, ".queues", "Load's queue");
@@ -242,9 +209,7 @@ fn load_is_served_and_stopped(page: &Page) {
     page.click("details.load summary");
     page.click_text("button", "Start load");
     let committed = page.status().commit_index;
-    wait_until(10.0, "the load is committed", || {
-        page.status().commit_index > committed + 100
-    });
+    wait_until(10.0, "the load is committed", || page.status().commit_index > committed + 100);
     page.click_text("button", "Stop load");
     wait_until(10.0, "no operation waits", || {
         let has_stopped = page.text(".load-row").contains("Start load");
@@ -257,9 +222,7 @@ fn load_is_served_and_stopped(page: &Page) {
         let has_it = |node: &tests::Node| node.queues.iter().any(|queue| queue.label == 7);
         status.nodes.iter().all(has_it).then_some(status.commit_index)
     });
-    throughout(1.0, || {
-        assert_eq!(page.status().commit_index, stopped, "a stopped load is stopped")
-    });
+    throughout(1.0, || assert_eq!(page.status().commit_index, stopped, "a stopped load is stopped"));
     assert!(page.status().nodes.iter().all(|node| node.error.is_none()));
 }
 
@@ -272,11 +235,8 @@ fn timers_that_never_elect_are_changed_and_doubtful_ones_get_a_warning(page: &Pa
     page.leader_within(5.0);
     page.click_text("button", "Settings");
     assert_eq!(page.text(".settings-warning"), "");
-    let warning = || {
-        eventually(2.0, "a warning", || {
-            Some(page.text(".settings-warning")).filter(|text| !text.is_empty())
-        })
-    };
+    let warning =
+        || eventually(2.0, "a warning", || Some(page.text(".settings-warning")).filter(|text| !text.is_empty()));
     set(page, "Delay", 200);
     assert!(warning().contains("round trip"), "{}", warning());
     set(page, "Delay", 8);
@@ -360,10 +320,7 @@ fn the_shortest_timers_at_the_highest_speed_leave_every_node_able_to_hear() {
         let fast = rate(page);
         assert!(fast > 3.0, "{fast:.2} times real time");
         let header = page.text("header");
-        assert!(
-            header.contains("timers too short"),
-            "a round trip outlives them: {header}"
-        );
+        assert!(header.contains("timers too short"), "a round trip outlives them: {header}");
 
         let notice = eventually(20.0, "a notice", || {
             Some(page.text(".notices")).filter(|text| text.contains("Disks are too slow for the timers"))
@@ -423,9 +380,7 @@ fn a_node_tells_its_state_and_what_it_did(page: &Page) {
     page.download_to(&folder);
     let downloaded = |name: String| {
         let path = folder.join(name);
-        eventually(10.0, "a download", || {
-            std::fs::read_to_string(&path).ok().filter(|text| !text.is_empty())
-        })
+        eventually(10.0, "a download", || std::fs::read_to_string(&path).ok().filter(|text| !text.is_empty()))
     };
     page.choose(leader, "Download state");
     let state: serde_json::Value =
@@ -437,10 +392,7 @@ fn a_node_tells_its_state_and_what_it_did(page: &Page) {
     page.choose(leader, "Download activity log");
     let activity = downloaded(format!("node-{leader}-activity.txt"));
     assert!(activity.lines().count() > 5, "{activity}");
-    assert!(
-        activity.lines().all(|line| line.contains(&format!("Node {leader}"))),
-        "{activity}"
-    );
+    assert!(activity.lines().all(|line| line.contains(&format!("Node {leader}"))), "{activity}");
     let _ = std::fs::remove_dir_all(&folder);
 }
 
@@ -457,11 +409,7 @@ fn the_trace_says_what_happened(page: &Page) {
     assert_eq!(trace["version"], 1);
     assert_eq!(trace["kept_from_us"], 0);
     let facts = trace["facts"].as_array().expect("facts");
-    assert!(
-        facts
-            .iter()
-            .all(|fact| fact["text"].as_str().is_some_and(|text| !text.is_empty()))
-    );
+    assert!(facts.iter().all(|fact| fact["text"].as_str().is_some_and(|text| !text.is_empty())));
 }
 
 /// *Defaults* restores the speed too, and the clock must follow the speed that the page shows.
@@ -499,10 +447,7 @@ pub(crate) fn a_load_that_cannot_start_stops_and_restores_the_loss(page: &Page) 
          await new Promise((done) => setTimeout(done, 1000));
          return window.ticks;",
     );
-    assert!(
-        ticks.as_u64().is_some_and(|ticks| ticks < 10),
-        "the loop still runs: {ticks} ticks in a second"
-    );
+    assert!(ticks.as_u64().is_some_and(|ticks| ticks < 10), "the loop still runs: {ticks} ticks in a second");
     toggle_load_panel(page);
 }
 
@@ -522,9 +467,7 @@ fn each_load_is_a_row_and_the_next_can_have_loss(page: &Page) {
     let load = |button: &str, commits: u64| {
         let before = page.status().commit_index;
         page.click_text(".load button", button);
-        wait_until(30.0, "operations are committed", || {
-            page.status().commit_index > before + commits
-        });
+        wait_until(30.0, "operations are committed", || page.status().commit_index > before + commits);
         page.click_text(".load button", "Stop load");
     };
     load("Start load", 40);

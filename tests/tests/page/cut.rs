@@ -34,10 +34,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
 
         page.click("[data-do=push]");
         let story = story_of(page, "You pushed 42 on the small side");
-        assert!(
-            story.contains(&format!("Node {old} reaches only 2 of 5 nodes. It cannot commit 42.")),
-            "{story}"
-        );
+        assert!(story.contains(&format!("Node {old} reaches only 2 of 5 nodes. It cannot commit 42.")), "{story}");
         says(page, ".tickets", "push");
 
         // In a branch, the push that waits stays on its side.
@@ -60,9 +57,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
              addEventListener('click', () => { window.requestAnimationFrame = (draw) => held.push(draw); }, { once: true, capture: true });",
         );
         page.click(&format!("[data-node='{other}']"));
-        assert!(eventually(30.0, "the story", || page
-            .eval("return window.plays")
-            .as_bool()));
+        assert!(eventually(30.0, "the story", || page.eval("return window.plays").as_bool()));
         story_of(page, "You started");
         says(page, ".tickets", "push");
         has_items(page, other, "");
@@ -84,10 +79,7 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
 
         page.click("[data-do=repair]");
         let story = story_of(page, "You repaired the network");
-        assert!(
-            story.contains("overwrites 42") && story.contains("Your client resent it."),
-            "{story}"
-        );
+        assert!(story.contains("overwrites 42") && story.contains("Your client resent it."), "{story}");
         assert_eq!(page.text(".tickets"), "");
         has_items(page, old, "17 42");
         assert_eq!(page.pop_all(1), [17, 42]);
@@ -97,13 +89,11 @@ fn a_push_on_each_side_of_a_cut_reaches_only_that_side() {
 #[test]
 fn the_instant_of_a_cut_has_the_whole_wall_although_a_node_learns_of_it_late() {
     // With these timers, the late node starts no election.
-    drive(
-        "?view=simple&election_min=2000&election_max=3000&heartbeat=20",
-        |page| {
-            first_screen(page);
-            page.value_of("create_queue 7");
-            page.find("[data-do=pop]:enabled");
-            page.eval(
+    drive("?view=simple&election_min=2000&election_max=3000&heartbeat=20", |page| {
+        first_screen(page);
+        page.value_of("create_queue 7");
+        page.find("[data-do=pop]:enabled");
+        page.eval(
                 "await ftqueue.timings();
              const post = Worker.prototype.postMessage, workers = [], held = [];
              // The recorder gets the first message, and then each node in turn.
@@ -120,14 +110,13 @@ fn the_instant_of_a_cut_has_the_whole_wall_although_a_node_learns_of_it_late() {
              const answer = (node) => new Promise((done) => node.addEventListener('message', ({ data }) => (data.bytes ?? data).length < 10 && done()));
              await Promise.all(workers.slice(1).map(answer));",
             );
-            says(page, ".sentence", "The network is cut.");
-            let sides = "[...document.querySelectorAll('.episode [data-at]')].findLast((it) => it.textContent.includes('is cut')).click();
+        says(page, ".sentence", "The network is cut.");
+        let sides = "[...document.querySelectorAll('.episode [data-at]')].findLast((it) => it.textContent.includes('is cut')).click();
             for (let frame = 0; frame < 3; frame++) await new Promise(requestAnimationFrame);
             return document.querySelector('.pace-state').textContent.includes('earlier')
               && [...document.querySelectorAll('.side-size')].filter((it) => it.checkVisibility()).length;";
-            wait_until(20.0, "both sides", || page.eval(sides) == 2);
-        },
-    );
+        wait_until(20.0, "both sides", || page.eval(sides) == 2);
+    });
 }
 
 #[test]

@@ -32,11 +32,7 @@ fn what_stands_beside_you_covers_nothing_in_a_window_of_any_width() {
             page.click(selector);
             waits_with(page, words);
             // After each leap to a wide window and back, *You* glide a long way.
-            for width in (340..=600)
-                .step_by(20)
-                .zip((640..).step_by(60))
-                .flat_map(<[u32; 2]>::from)
-            {
+            for width in (340..=600).step_by(20).zip((640..).step_by(60)).flat_map(<[u32; 2]>::from) {
                 page.resize(width, 800);
                 until_arranged(page);
                 found.extend(flaws(page).iter().map(|flaw| format!("{words}, {width} px: {flaw}")));

@@ -17,12 +17,9 @@ fn stays_under_the_pointer(page: &Page, button: &str, act: impl FnOnce()) {
          return [box.left + box.width / 2, box.top + box.height / 2];"
     ));
     act();
-    let pressed = page.eval(&format!(
-        "return document.elementFromPoint(...{at})?.closest('button')?.dataset.do ?? null"
-    ));
-    let does = page.eval(&format!(
-        "return document.querySelector({button:?})?.dataset.do ?? null"
-    ));
+    let pressed =
+        page.eval(&format!("return document.elementFromPoint(...{at})?.closest('button')?.dataset.do ?? null"));
+    let does = page.eval(&format!("return document.querySelector({button:?})?.dataset.do ?? null"));
     assert_eq!(pressed, does, "another button is now in the place of {button}");
 }
 
@@ -35,9 +32,7 @@ pub(crate) fn a_click_twice_deletes_no_branch_and_what_is_deleted_comes_back(pag
     page.choose(1, "Crash");
     wait_until(10.0, "a branch", || runs(page).contains("Branch 1"));
     // The list has the branch before the page shows it, and a click on a disabled button is lost.
-    wait_until(10.0, "the buttons of the branch", || {
-        page.text("[data-do='compare 0']:enabled") == "Compare"
-    });
+    wait_until(10.0, "the buttons of the branch", || page.text("[data-do='compare 0']:enabled") == "Compare");
     let shown = past(page);
     stays_under_the_pointer(page, "[data-do='compare 0']", || {
         page.click("[data-do='compare 0']");

@@ -83,9 +83,7 @@ fn a_phone_reaches_a_stall_by_taps_and_has_the_answer_in_view() {
         is_whole(page, ANSWER);
         is_whole(page, ".sentence");
         page.tap("#story [data-do=stop-verdict]");
-        wait_until(30.0, "the end of the search", || {
-            page.text("#story progress").is_empty()
-        });
+        wait_until(30.0, "the end of the search", || page.text("#story progress").is_empty());
     });
 }
 
@@ -129,20 +127,14 @@ fn time_to_a_verdict() {
         (
             "better_log",
             "Stuck.",
-            &[(
-                "is_up_to_date",
-                "their_term > our_term || their_term == our_term && their_index > our_index",
-            )],
+            &[("is_up_to_date", "their_term > our_term || their_term == our_term && their_index > our_index")],
         ),
         ("all_copies", "Stuck.", &[("copies_needed", "voters")]),
         ("oldest_term", "Stuck.", &[("may_commit", "oldest_term == our_term")]),
         (
             "flexible",
             "Stuck.",
-            &[
-                ("copies_needed", "(voters / 2).max(1)"),
-                ("votes_needed", "voters + 1 - (voters / 2).max(1)"),
-            ],
+            &[("copies_needed", "(voters / 2).max(1)"), ("votes_needed", "voters + 1 - (voters / 2).max(1)")],
         ),
         ("one_back", "Nothing found.", &[("retry_index", "refused")]),
     ] {
@@ -162,10 +154,7 @@ fn time_to_a_verdict() {
             let began = Instant::now();
             page.press(ENTER);
             page.shows_within(600.0, ".reading", answer);
-            let (seconds, gap) = (
-                began.elapsed().as_secs_f64(),
-                page.eval("return Math.round(longestGap)"),
-            );
+            let (seconds, gap) = (began.elapsed().as_secs_f64(), page.eval("return Math.round(longestGap)"));
             println!("{name}: {answer} {seconds:.1} s; the longest frame took {gap} ms");
             figure(&format!("verdict_{name}_s"), seconds);
         });

@@ -68,15 +68,9 @@ fn isolated_leader_serves_no_stale_read(page: &Page) {
     page.choose(old, "Isolate");
     // Submitted before the old leader knows that it is deposed and before the others have elected. The answer may
     // be late and may include a later push, but it must not come from the old leader's copy alone.
-    page.eval(&format!(
-        "window.early = ftqueue.submit('qsize {qid}'); window.early.then((o) => window.earlyDone = o)"
-    ));
+    page.eval(&format!("window.early = ftqueue.submit('qsize {qid}'); window.early.then((o) => window.earlyDone = o)"));
     let new = page.other_leader_within(ELECTION_SECONDS_MAX, old);
-    assert_eq!(
-        page.status().node(old).role,
-        "leader",
-        "the old leader does not know that it has been deposed"
-    );
+    assert_eq!(page.status().node(old).role, "leader", "the old leader does not know that it has been deposed");
     assert!(page.status().node(old).isolated);
     page.value_of(&format!("push {qid} 2"));
     for _ in 0..5 {
@@ -84,34 +78,16 @@ fn isolated_leader_serves_no_stale_read(page: &Page) {
             "const reads = Array.from({{ length: 8 }}, () => ftqueue.submit('qsize {qid}'));
              return (await Promise.all(reads)).map((read) => read.ok && read.value)"
         ));
-        assert_eq!(
-            sizes,
-            serde_json::json!([2, 2, 2, 2, 2, 2, 2, 2]),
-            "every read sees the second push"
-        );
+        assert_eq!(sizes, serde_json::json!([2, 2, 2, 2, 2, 2, 2, 2]), "every read sees the second push");
     }
     assert_eq!(page.value_of(&format!("top {qid}")), 1);
     let early = page.eval("return await window.early");
     assert!(
-        early["ok"] == true
-            && !early["leaders"]
-                .as_array()
-                .unwrap()
-                .last()
-                .is_some_and(|last| *last == old),
+        early["ok"] == true && !early["leaders"].as_array().unwrap().last().is_some_and(|last| *last == old),
         "{early}"
     );
-    let stale = page
-        .status()
-        .node(old)
-        .queues
-        .iter()
-        .map(|queue| queue.size)
-        .sum::<u64>();
-    assert_eq!(
-        stale, 1,
-        "the old leader's copy is stale, so a read from it would have shown"
-    );
+    let stale = page.status().node(old).queues.iter().map(|queue| queue.size).sum::<u64>();
+    assert_eq!(stale, 1, "the old leader's copy is stale, so a read from it would have shown");
 
     page.choose(old, "Repair its links");
     wait_until(ELECTION_SECONDS_MAX, "the old leader follows the new one", || {

@@ -62,11 +62,7 @@ fn settle(page: &Page, what: &str) {
         (!verdict.contains("is judged") && !verdict.is_empty()).then_some(verdict)
     });
     println!("{what}: {came}; {verdict}");
-    assert_eq!(
-        (number("twice"), number("unknown")),
-        (0, 0),
-        "nothing comes twice, or from nowhere"
-    );
+    assert_eq!((number("twice"), number("unknown")), (0, 0), "nothing comes twice, or from nowhere");
     assert!(verdict.contains("safe"), "{verdict}");
     let lost = number("lost");
     let lost_pops = page.eval("return window.lostPops ?? 0").as_u64().unwrap_or(0);
@@ -118,17 +114,11 @@ fn kills() {
             if done >= u64::from(kills) {
                 break;
             }
-            assert!(
-                started.elapsed() < Duration::from_secs(3_600),
-                "{done} kills within an hour"
-            );
+            assert!(started.elapsed() < Duration::from_secs(3_600), "{done} kills within an hour");
             std::thread::sleep(Duration::from_millis(500));
         }
         let memory_after = memory_mb();
-        settle(
-            page,
-            &format!("{kills} kills, {memory_before:.0} MB before, {memory_after:.0} MB after"),
-        );
+        settle(page, &format!("{kills} kills, {memory_before:.0} MB before, {memory_after:.0} MB after"));
     });
 }
 
@@ -143,11 +133,7 @@ fn minutes() {
             let timings =
                 page.eval("const { tape_bytes, kept } = await ftqueue.timings(); return { tape_bytes, kept }");
             let answered = page.eval("return window.pushed.size").as_u64().unwrap_or(0);
-            println!(
-                "minute {minute}: {:.0} MB, {answered} pushes, {}",
-                memory_mb(),
-                told(&timings)
-            );
+            println!("minute {minute}: {:.0} MB, {answered} pushes, {}", memory_mb(), told(&timings));
         }
         settle(page, &format!("{minutes} minutes"));
     });
@@ -188,9 +174,8 @@ fn hidden() {
         for sample in samples.as_array().into_iter().flatten() {
             println!("{sample}");
         }
-        let verdict = eventually(10.0, "the verdict", || {
-            Some(page.text(".verdict")).filter(|said| said.contains("safe"))
-        });
+        let verdict =
+            eventually(10.0, "the verdict", || Some(page.text(".verdict")).filter(|said| said.contains("safe")));
         let operations = after.commit_index - before.commit_index;
         println!(
             "{:.0} s hidden: {operations} entries, terms {} and {}; {:.1} s later: {verdict}",
@@ -199,11 +184,7 @@ fn hidden() {
             after.term,
             back.elapsed().as_secs_f64()
         );
-        let hidden = samples
-            .as_array()
-            .into_iter()
-            .flatten()
-            .filter(|sample| sample["hidden"] == true);
+        let hidden = samples.as_array().into_iter().flatten().filter(|sample| sample["hidden"] == true);
         assert!(hidden.count() + 2 >= minutes as usize, "the page was hidden");
         assert!(operations > u64::from(minutes) * 60 * 15, "the load went on");
     });

@@ -33,14 +33,8 @@ fn a_visit() {
         });
         says(page, "note", "before the crash");
         // A click on a node in the past starts a branch.
-        page.eval(&format!(
-            "document.querySelector('[aria-label^=\"Node {leader},\"]').click()"
-        ));
-        let seconds_max = if Engine::of_environment() == Engine::WebKit {
-            20.0
-        } else {
-            5.0
-        };
+        page.eval(&format!("document.querySelector('[aria-label^=\"Node {leader},\"]').click()"));
+        let seconds_max = if Engine::of_environment() == Engine::WebKit { 20.0 } else { 5.0 };
         let branch = page.branch_within(seconds_max);
         shown = look(page, branch["end_us"].as_u64().unwrap() - 300_000);
         assert_ne!(leader_of(&shown), Some(leader), "in the branch it crashed");
@@ -51,9 +45,7 @@ fn a_visit() {
         let verdict = page.text(".verdict");
         assert!(verdict.contains("safe"), "{verdict}");
     });
-    drive(&format!("?nodes=5{link}"), |page| {
-        a_link_opens_on_the_same_instant_elsewhere(page, &shown)
-    });
+    drive(&format!("?nodes=5{link}"), |page| a_link_opens_on_the_same_instant_elsewhere(page, &shown));
 }
 
 /// A link contains the run, the branch and the instant. Elsewhere, it shows the same state, to the last byte of every
@@ -136,10 +128,7 @@ fn who_asks_a_hidden_page_is_answered(page: &Page) {
     assert!(answered["facts"].as_u64() > Some(10), "{answered}");
     assert!(answered["lines"].as_u64() > answered["facts"].as_u64(), "{answered}");
     // The new queue is the second one.
-    assert!(
-        answered["outcome"].as_str().is_some_and(|text| text.contains('2')),
-        "{answered}"
-    );
+    assert!(answered["outcome"].as_str().is_some_and(|text| text.contains('2')), "{answered}");
     recorder_has_drawn(page);
 }
 

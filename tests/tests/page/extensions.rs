@@ -23,32 +23,29 @@ pub(crate) fn make_leader(page: &Page, id: u8) {
 #[test]
 fn a_deaf_node_deposes_nobody_until_pre_vote_is_off() {
     // With these timers, a busy machine causes no election of its own.
-    drive(
-        "?nodes=3&election_min=1000&election_max=1500&priorities=3:100",
-        |page| {
-            let deaf = page.leader_within(20.0);
-            make_leader(page, deaf % 3 + 1);
-            page.value_of("create_queue 7");
-            page.choose(deaf, "Make deaf");
-            let before = page.status();
-            becomes(page, deaf, "pre-candidate");
-            page.choose(deaf, "Let it hear again");
-            becomes(page, deaf, "follower");
-            let after = page.status();
-            assert_eq!((after.leader, after.node(deaf).term), (before.leader, before.term));
+    drive("?nodes=3&election_min=1000&election_max=1500&priorities=3:100", |page| {
+        let deaf = page.leader_within(20.0);
+        make_leader(page, deaf % 3 + 1);
+        page.value_of("create_queue 7");
+        page.choose(deaf, "Make deaf");
+        let before = page.status();
+        becomes(page, deaf, "pre-candidate");
+        page.choose(deaf, "Let it hear again");
+        becomes(page, deaf, "follower");
+        let after = page.status();
+        assert_eq!((after.leader, after.node(deaf).term), (before.leader, before.term));
 
-            page.choose(deaf, "Make deaf");
-            page.click_text("button", "Settings");
-            page.click("#settings-extensions summary");
-            page.click("[data-feature=pre_vote]");
-            page.click("[data-feature=check_quorum]");
-            page.type_into(".priorities input", "\u{e010}\u{e003}\u{e007}"); // 50 becomes 5.
-            wait_until(30.0, "the leader is deposed", || page.status().term > before.term);
-            page.go("");
-            let stored = "const { features, nodes } = await ftqueue.status(); return [features.pre_vote, nodes.map((node) => node.priority)]";
-            assert_eq!(page.eval(stored), json!([false, [5, 50, 100]]));
-        },
-    );
+        page.choose(deaf, "Make deaf");
+        page.click_text("button", "Settings");
+        page.click("#settings-extensions summary");
+        page.click("[data-feature=pre_vote]");
+        page.click("[data-feature=check_quorum]");
+        page.type_into(".priorities input", "\u{e010}\u{e003}\u{e007}"); // 50 becomes 5.
+        wait_until(30.0, "the leader is deposed", || page.status().term > before.term);
+        page.go("");
+        let stored = "const { features, nodes } = await ftqueue.status(); return [features.pre_vote, nodes.map((node) => node.priority)]";
+        assert_eq!(page.eval(stored), json!([false, [5, 50, 100]]));
+    });
 }
 
 /// Without the extension, Node 2 would elect Node 3, which lacks the push.
@@ -56,9 +53,7 @@ fn a_deaf_node_deposes_nobody_until_pre_vote_is_off() {
 fn a_wiped_node_is_a_learner_until_it_has_caught_up_also_after_a_reload() {
     drive("?nodes=3", |page| {
         page.value_of("create_queue 7");
-        eventually(20.0, "Node 3 has the queue", || {
-            page.status().node(3).queues.first().map(drop)
-        });
+        eventually(20.0, "Node 3 has the queue", || page.status().node(3).queues.first().map(drop));
         page.crash(3);
         page.value_of("push 1 99");
         page.crash(1);

@@ -28,8 +28,7 @@ impl Film<'_> {
 
     /// Adds one frame that stays for some time.
     fn rest(&mut self, seconds: f64) {
-        self.page
-            .eval("await Promise.allSettled(document.getAnimations().map((it) => it.finished))");
+        self.page.eval("await Promise.allSettled(document.getAnimations().map((it) => it.finished))");
         self.take();
         self.frames.push(seconds);
     }
@@ -84,11 +83,7 @@ fn of_a_crash_and_a_changed_line() {
         // The recorder is compiled by then.
         page.eval("await ftqueue.timings()");
         set_pace(page, "quick");
-        let mut film = Film {
-            page,
-            folder: folder(),
-            frames: Vec::new(),
-        };
+        let mut film = Film { page, folder: folder(), frames: Vec::new() };
         film.rest(0.8);
         film.play("[data-do=push]");
         story_of(page, "You pushed 42");

@@ -125,9 +125,7 @@ fn the_lowest_label_of_an_even_ring_is_inside() {
                 page.resize(width, height);
                 labels_are_apart(page);
             }
-            wait_until(5.0, "a link that is visible in the dark", || {
-                contrast_of_a_link(page) >= 1.4
-            });
+            wait_until(5.0, "a link that is visible in the dark", || contrast_of_a_link(page) >= 1.4);
         });
     }
 }
@@ -150,9 +148,7 @@ pub(crate) fn a_low_window_shows_all_lanes_and_the_wheel_scrolls(page: &Page) {
     };
     page.resize(1366, 641);
     recorder_is_there(page);
-    wait_until(20.0, "only rows below the lanes are hidden", || {
-        (1..=BELOW_LANES_PX).contains(&hidden_px())
-    });
+    wait_until(20.0, "only rows below the lanes are hidden", || (1..=BELOW_LANES_PX).contains(&hidden_px()));
     assert!(!zooms(false) && zooms(true));
     page.resize(1440, 900);
     assert!(zooms(false));
@@ -203,10 +199,7 @@ fn german_texts_nine_logs_the_legend_and_a_zoomed_lesson_fit() {
         is_whole(page, ".node, .lesson-foot");
         page.resize(1024, 768);
         is_whole(page, ".mode > button, .verdict, .tools > button, .tools summary");
-        assert!(
-            gap_px(page, ".top", ".tools summary") >= 2.0,
-            "the menu of links has one line"
-        );
+        assert!(gap_px(page, ".top", ".tools summary") >= 2.0, "the menu of links has one line");
 
         page.resize(1440, 900);
         page.click(".lesson .close");

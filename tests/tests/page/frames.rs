@@ -87,9 +87,7 @@ fn a_frame_of_a_course_has_its_three_nodes_and_push_and_the_logs_in_view() {
         page.click("[data-do=frame-nodes] [value='3']");
         let code = eventually(10.0, "the code of the frame", || {
             let code = page.eval("return document.querySelector('#embed-dialog textarea').value");
-            code.as_str()
-                .filter(|code| code.contains("embed=page&amp;nodes=3"))
-                .map(str::to_owned)
+            code.as_str().filter(|code| code.contains("embed=page&amp;nodes=3")).map(str::to_owned)
         });
         page.resize(1200, 900);
         page.load(&serve_text(format!("<div style='width: 700px'>{code}</div>")));

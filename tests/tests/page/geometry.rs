@@ -17,10 +17,7 @@ pub(crate) fn open_lesson(page: &Page, query: &str) {
 
 fn step_stands(page: &Page) {
     wait_until(30.0, "the instant of the step", || {
-        has(
-            page,
-            ".sentence[data-prompt], .lesson .goal, [data-needs~=dare] .lesson .asked",
-        )
+        has(page, ".sentence[data-prompt], .lesson .goal, [data-needs~=dare] .lesson .asked")
     });
 }
 
@@ -96,15 +93,7 @@ fn lessons() -> Vec<String> {
     let files = BTreeSet::from_iter(files.map(|file| file.unwrap().file_name().into_string().unwrap()));
     files
         .iter()
-        .filter_map(|file| {
-            Some(
-                file.strip_prefix('1')?
-                    .split_once('-')?
-                    .1
-                    .strip_suffix(".txt")?
-                    .to_owned(),
-            )
-        })
+        .filter_map(|file| Some(file.strip_prefix('1')?.split_once('-')?.1.strip_suffix(".txt")?.to_owned()))
         .collect()
 }
 
@@ -121,12 +110,7 @@ fn nothing_overlaps(width: u32, height: u32) {
                 until_arranged(page);
                 let (of_texts, (count, of_pills)) = (flaws(page), covered_by_pills(page));
                 pills += count;
-                found.extend(
-                    of_texts
-                        .iter()
-                        .chain(&of_pills)
-                        .map(|flaw| format!("{lesson}, {place}: {flaw}")),
-                );
+                found.extend(of_texts.iter().chain(&of_pills).map(|flaw| format!("{lesson}, {place}: {flaw}")));
             };
             loop {
                 look(&page.text("#step-title"));
@@ -169,12 +153,7 @@ fn flaws_of_each_sentence(page: &Page, what: &str) -> Vec<String> {
         let (of_texts, (count, of_pills)) = (flaws(page), covered_by_pills(page));
         assert!(count <= 3, "{what}, {sentence}: {count} pills");
         assert!(page.names(".count:not(.minor)").len() <= 1, "{what}, {sentence}");
-        found.extend(
-            of_texts
-                .iter()
-                .chain(&of_pills)
-                .map(|flaw| format!("{what}, {sentence}: {flaw}")),
-        );
+        found.extend(of_texts.iter().chain(&of_pills).map(|flaw| format!("{what}, {sentence}: {flaw}")));
         page.eval("scrollTo(0, 0)");
         is_whole(page, ".node, .sentence, .side .log-rows b");
     }

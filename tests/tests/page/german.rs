@@ -31,10 +31,7 @@ fn a_visit_in_german_meets_no_english_text() {
         page.value_of("create_queue 7");
         page.type_into("[aria-label=Befehl]", "push 1 42\u{e007}leader\u{e007}");
         shows(page, ".results", "es gibt keine Operation \"leader\"");
-        assert!(
-            page.submit("pop 9").text.starts_with("no queue has"),
-            "scripts get English"
-        );
+        assert!(page.submit("pop 9").text.starts_with("no queue has"), "scripts get English");
 
         page.crash(first);
         let leader = page.other_leader_within(20.0, first);
@@ -96,13 +93,9 @@ fn the_simple_layout_in_german_meets_no_english_text() {
 
 #[test]
 fn without_its_catalogue_the_page_works_in_english() {
-    drive_site(
-        &Site::without("no-catalogue", "texts/de/page.txt"),
-        "?nodes=1&lang=de",
-        |page| {
-            page.leader_within(20.0);
-            page.shows_within(10.0, "body", "so the page is in English");
-            assert_eq!(page.eval("return document.documentElement.lang"), "en");
-        },
-    );
+    drive_site(&Site::without("no-catalogue", "texts/de/page.txt"), "?nodes=1&lang=de", |page| {
+        page.leader_within(20.0);
+        page.shows_within(10.0, "body", "so the page is in English");
+        assert_eq!(page.eval("return document.documentElement.lang"), "en");
+    });
 }

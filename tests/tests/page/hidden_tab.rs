@@ -37,16 +37,11 @@ fn hidden_tab(page: &Page) {
         page.eval("window.hidden = 0");
         page.in_another_tab("about:blank", || std::thread::sleep(PAUSE));
         let hidden_ms = eventually(5.0, "the tab is shown again", || {
-            page.eval("return window.hidden")
-                .as_f64()
-                .filter(|&hidden_ms| hidden_ms > 0.0)
+            page.eval("return window.hidden").as_f64().filter(|&hidden_ms| hidden_ms > 0.0)
         });
         assert!(hidden_ms > 9_000.0, "the tab was hidden for {hidden_ms:.0} ms only");
     };
     let seen = || std::thread::sleep(PAUSE);
     let is_for_being_hidden = (0..TRIES_MAX).all(|_| has_election_while(&hidden) && !has_election_while(&seen));
-    assert!(
-        !is_for_being_hidden,
-        "an election each time that the page is hidden, and else none"
-    );
+    assert!(!is_for_being_hidden, "an election each time that the page is hidden, and else none");
 }

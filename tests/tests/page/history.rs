@@ -36,11 +36,7 @@ fn back_and_forward_go_among_what_was_shown(page: &Page) {
     shows(page, "Live");
     goes(2);
     shows(page, "Branch 1");
-    assert_eq!(
-        page.eval("return history.length"),
-        steps,
-        "to go among them makes no step"
-    );
+    assert_eq!(page.eval("return history.length"), steps, "to go among them makes no step");
     back_to_live(page);
 }
 
@@ -55,13 +51,9 @@ fn a_link_opens_in_the_tab_that_has_the_page(page: &Page) {
     presses(page, "now");
     shows(page, "Live");
     let (_, hash) = link.split_once('#').expect("a link has the run behind it");
-    page.eval(&format!(
-        "history.replaceState(null, '', '?nodes=3'); location.hash = '{hash}'"
-    ));
+    page.eval(&format!("history.replaceState(null, '', '?nodes=3'); location.hash = '{hash}'"));
     eventually(20.0, "the run of the link", || {
-        page.eval("return (await ftqueue.past())?.run ?? 0")
-            .as_u64()
-            .filter(|run| *run > 0)
+        page.eval("return (await ftqueue.past())?.run ?? 0").as_u64().filter(|run| *run > 0)
     });
     assert_eq!(page.status().leader, Some(leader), "the page's own cluster runs on");
     back_to_live(page);
@@ -113,15 +105,10 @@ fn back_returns_to_the_lesson_before_and_to_the_gallery() {
         assert!(!is_hidden("#gallery"));
         goes(-1);
         shows(page, "Live");
-        wait_until(10.0, "neither gallery nor lesson", || {
-            is_hidden("#gallery") && is_hidden(".lesson")
-        });
+        wait_until(10.0, "neither gallery nor lesson", || is_hidden("#gallery") && is_hidden(".lesson"));
         goes(4);
         says(page, ".lesson", "1 of 4");
-        assert_eq!(
-            page.eval("return new URLSearchParams(location.search).get('learn')"),
-            "forgotten-vote"
-        );
+        assert_eq!(page.eval("return new URLSearchParams(location.search).get('learn')"), "forgotten-vote");
         assert_eq!(steps(), before + 4);
     });
 }

@@ -19,12 +19,7 @@ pub(crate) fn a_picture_is_shown_before_it_is_copied(page: &Page) {
     eventually(20.0, "the terms", || drawn().filter(|length| *length != with_items));
     page.click("[data-do=copy-png]");
     says(page, "#picture-dialog", "The picture is on the clipboard.");
-    assert_eq!(
-        page.eval(&format!(
-            "return (await createImageBitmap(copied)).width === {canvas}.width"
-        )),
-        true
-    );
+    assert_eq!(page.eval(&format!("return (await createImageBitmap(copied)).width === {canvas}.width")), true);
     close_dialog(page);
 }
 

@@ -92,9 +92,7 @@ fn typed_commands_stay_among_the_results(page: &Page) {
     results("nonsense");
     // The line before the last one again.
     page.type_into(command_line, format!("{UP}{UP}{ENTER}"));
-    wait_until(5.0, "the command again", || {
-        page.text("[aria-label=Results]").matches("pop 1").count() >= 2
-    });
+    wait_until(5.0, "the command again", || page.text("[aria-label=Results]").matches("pop 1").count() >= 2);
     assert_eq!(page.names("[role=log]"), ["Results", "What happens"]);
 }
 
@@ -123,9 +121,7 @@ fn a_command_waits_for_a_majority(page: &Page) {
     page.crash(3);
     page.eval(&format!("window.late = ftqueue.submit('push {qid} 5')"));
     page.restart(1);
-    wait_until(5.0, "the node finds no leader", || {
-        page.status().node(1).role.contains("candidate")
-    });
+    wait_until(5.0, "the node finds no leader", || page.status().node(1).role.contains("candidate"));
     throughout(1.0, || {
         let late = page.eval("return await Promise.race([window.late, 'under way'])");
         assert_eq!(late, "under way");

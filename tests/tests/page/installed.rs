@@ -28,9 +28,7 @@ fn the_first_command_of_the_readme_shows_a_leader() {
         .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
         .start();
     let mut wait_for = |text: &str| {
-        eventually(BUILD_MAX, text, || {
-            (serve.printed().contains(text) || serve.ended().is_some()).then_some(())
-        });
+        eventually(BUILD_MAX, text, || (serve.printed().contains(text) || serve.ended().is_some()).then_some(()));
         let line = serve.line(text);
         println!("after {} s: {line}", started.elapsed().as_secs());
         line
@@ -39,9 +37,7 @@ fn the_first_command_of_the_readme_shows_a_leader() {
         stores_an_item(page);
         // The recorder is compiled while the page already runs.
         wait_for("built in ");
-        tests::wait_until(60.0, "the recorder judges the run", || {
-            page.text(".verdict").contains("safe")
-        });
+        tests::wait_until(60.0, "the recorder judges the run", || page.text(".verdict").contains("safe"));
     });
 }
 

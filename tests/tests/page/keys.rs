@@ -66,19 +66,14 @@ fn keys_do_what_the_mouse_does(page: &Page) {
     page.press("2");
     wait_until(5.0, "2 starts Node 2", || page.status().node(2).role != "crashed");
     page.press("p");
-    wait_until(2.0, "P pauses the node that has the focus", || {
-        page.status().node(2).paused
-    });
+    wait_until(2.0, "P pauses the node that has the focus", || page.status().node(2).paused);
     page.press("p");
     page.press("i");
     wait_until(2.0, "I isolates it", || page.status().node(2).isolated);
     page.press("i");
     wait_until(2.0, "and lets it rejoin", || !page.status().node(2).isolated);
     page.press("/");
-    assert_eq!(
-        page.eval("return document.activeElement.getAttribute('aria-label')"),
-        "Command"
-    );
+    assert_eq!(page.eval("return document.activeElement.getAttribute('aria-label')"), "Command");
     page.eval("document.activeElement.blur()");
     page.press("?");
     let help = page.text("dialog[open]");
@@ -96,10 +91,7 @@ fn digits_crash_nobody_from_elsewhere(page: &Page) {
     page.click("[aria-label=Command]");
     page.press("push 1 3");
     nothing_happens(page, &before);
-    assert_eq!(
-        page.eval("return document.querySelector('[aria-label=Command]').value"),
-        "push 1 3"
-    );
+    assert_eq!(page.eval("return document.querySelector('[aria-label=Command]').value"), "push 1 3");
     // Digits on a card do nothing either.
     page.open_card(1);
     page.press("2");
@@ -153,11 +145,7 @@ fn a_key_is_what_it_types_and_acts_once(page: &Page) {
     assert_eq!(typed("key: 'Enter'"), true, "the browser presses it");
     page.eval("document.activeElement.click()");
     assert!(page.text("dialog[open]").starts_with("Settings"));
-    assert_eq!(
-        page.eval("return document.activeElement.id"),
-        "settings-title",
-        "the focus is on the title"
-    );
+    assert_eq!(page.eval("return document.activeElement.id"), "settings-title", "the focus is on the title");
     page.eval("document.querySelector('dialog[open] .dialog-buttons button').focus()");
     assert_eq!(typed("key: 'Enter', repeat: true"), false);
     close_dialog(page);
@@ -174,10 +162,7 @@ fn enter_and_escape_that_end_a_composition_are_the_input_methods(page: &Page) {
         goes_down(page, &format!("key: '{key}', keyCode: 229"));
         assert_eq!(line(), "create_queue 7", "{key}");
     }
-    assert!(
-        page.text("[aria-label=Results]")
-            .starts_with("Each operation gets a line")
-    );
+    assert!(page.text("[aria-label=Results]").starts_with("Each operation gets a line"));
     goes_down(page, "key: 'Enter'");
     page.shows_within(10.0, "[aria-label=Results]", "queue 1");
     assert_eq!(line(), "");
@@ -217,9 +202,7 @@ fn a_tooltips_key_works_where_the_tooltip_is(page: &Page) {
     page.click("[data-do='go before']");
     let committed = eventually(5.0, "a commit", || Some(past(page)).filter(|past| !past.is_null()));
     goes_down(page, "key: 'E', shiftKey: true");
-    wait_until(5.0, "the election before", || {
-        past(page)["at_us"].as_u64() < committed["at_us"].as_u64()
-    });
+    wait_until(5.0, "the election before", || past(page)["at_us"].as_u64() < committed["at_us"].as_u64());
     assert_eq!(page.text("dialog[open]"), "", "E does not open the settings");
     page.click("[data-do=now]");
     wait_until(5.0, "the present", || past(page).is_null());
@@ -275,10 +258,7 @@ fn an_instant_that_is_none_is_refused(page: &Page) {
     }
     assert_eq!(past(page)["at_us"], then, "nothing else is shown");
     let error = page.try_eval("await ftqueue.look(3600000)").unwrap_err();
-    assert!(
-        error.contains("3600.000000 s has not come yet: it is "),
-        "the message has the current time: {error}"
-    );
+    assert!(error.contains("3600.000000 s has not come yet: it is "), "the message has the current time: {error}");
     // The page waits for an instant that comes soon.
     let soon = now_us(page) + 500_000;
     look(page, soon);

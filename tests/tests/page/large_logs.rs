@@ -16,13 +16,7 @@ fn line_of_etcd(number: u64) -> String {
         1 => format!("8e9e05c52164694{node} became leader at term {term}"),
         _ => "apply request took too long".to_owned(),
     };
-    let time = format!(
-        "{:02}:{:02}:{:02}.{:03}",
-        second / 3600,
-        second / 60 % 60,
-        second % 60,
-        number % 20
-    );
+    let time = format!("{:02}:{:02}:{:02}.{:03}", second / 3600, second / 60 % 60, second % 60, number % 20);
     format!(
         r#"{{"level":"warn","ts":"2026-01-01T{time}Z","caller":"etcdserver/util.go:170","msg":"{message}","took":"104.2ms","expected-duration":"100ms"}}"#
     )
@@ -53,11 +47,8 @@ fn line_of_events(number: u64) -> String {
 #[ignore = "a measurement: cargo xtask bench"]
 fn large_logs_open() {
     let path = tests::shared_path("large.log");
-    let kinds = [
-        ("etcd", line_of_etcd as fn(u64) -> String),
-        ("course", line_of_course),
-        ("raft-events", line_of_events),
-    ];
+    let kinds =
+        [("etcd", line_of_etcd as fn(u64) -> String), ("course", line_of_course), ("raft-events", line_of_events)];
     for ((name, line), lines) in kinds.into_iter().flat_map(|kind| [(kind, 100_000), (kind, 1_000_000)]) {
         let mut text = String::new();
         (0..lines).for_each(|number| writeln!(text, "{}", line(number)).unwrap());
@@ -71,8 +62,7 @@ fn large_logs_open() {
             wait_until(120.0, "the picture", || page.eval(is_drawn) == true);
             let (seconds, megabytes) = (began.elapsed().as_secs_f64(), text.len() / 1_000_000);
             assert!(
-                page.text(HEADLINE)
-                    .contains(&format!("changed {} times", lines / 20 - 1)),
+                page.text(HEADLINE).contains(&format!("changed {} times", lines / 20 - 1)),
                 "{}",
                 page.text(HEADLINE)
             );

@@ -93,11 +93,7 @@ fn of_one_push() {
             }
             let row = |all: Vec<f64>| {
                 let p50 = percentile(all.clone(), 0.5);
-                format!(
-                    "p50 {p50:.2} ms = {:.2} x, p95 {:.2} ms",
-                    p50 / floor,
-                    percentile(all, 0.95)
-                )
+                format!("p50 {p50:.2} ms = {:.2} x, p95 {:.2} ms", p50 / floor, percentile(all, 0.95))
             };
             println!(
                 "{nodes}      {floor:.2} ms ({:.2} + 2 x {:.2})   {alone:.2} ms = {:.2} x   {}   {}",

@@ -33,9 +33,7 @@ pub(crate) fn says_in_passing(page: &Page, selector: &str, text: &str, act: impl
          }}).observe(element, {{ childList: true, characterData: true, subtree: true }});"
     ));
     act();
-    wait_until(20.0, &format!("“{text}” in {selector}"), || {
-        page.eval("return hasSaid") == true
-    });
+    wait_until(20.0, &format!("“{text}” in {selector}"), || page.eval("return hasSaid") == true);
 }
 
 /// The button of the gallery that lists all cards.
@@ -78,9 +76,7 @@ fn press_on(page: &Page, selector: &str, key: &str) {
 }
 
 fn is_visible(page: &Page, selector: &str) -> bool {
-    page.eval(&format!(
-        "return document.querySelector({selector:?}).checkVisibility()"
-    )) == true
+    page.eval(&format!("return document.querySelector({selector:?}).checkVisibility()")) == true
 }
 
 #[test]
@@ -135,10 +131,7 @@ fn a_lesson_by_keyboard_alone() {
         page.click(".top .learn");
         says(page, "[data-lesson=when-the-leader-fails]", "✓ done");
         says(page, "#gallery", "You have finished 1 of 12 lessons.");
-        assert_eq!(
-            page.eval("return document.querySelector('[data-lesson=figure-8]') === null"),
-            true
-        );
+        assert_eq!(page.eval("return document.querySelector('[data-lesson=figure-8]') === null"), true);
         page.type_into("#gallery input[type=search]", "previous term");
         says(page, "#gallery", "Found: 8");
         assert!(is_visible(page, "[data-lesson=figure-8]") && !is_visible(page, "[data-lesson=five-copies]"));
@@ -171,10 +164,7 @@ fn a_challenge_and_a_question_by_touch_on_a_phone() {
         }
         says(page, ".lesson", "Your best: 3");
         // The challenge would refuse it.
-        assert_eq!(
-            page.eval("return document.querySelector('[data-do=add-node]:not([hidden])') === null"),
-            true
-        );
+        assert_eq!(page.eval("return document.querySelector('[data-do=add-node]:not([hidden])') === null"), true);
         page.tap("[data-do=lesson-undo]");
         page.counts_within(30.0, "3 of 5 run");
         page.tap("[data-do=best-run]");
@@ -222,9 +212,7 @@ fn a_lesson_and_a_panel_work_in_a_frame_of_another_site() {
         page.click("#embed-dialog [value=lesson]");
         let code = eventually(10.0, "the code of the frame", || {
             let code = page.eval("return document.querySelector('#embed-dialog textarea').value");
-            code.as_str()
-                .filter(|code| code.contains("embed=lesson"))
-                .map(str::to_owned)
+            code.as_str().filter(|code| code.contains("embed=lesson")).map(str::to_owned)
         });
         let embed = |code: String| page.load(&serve_text(code).replace("127.0.0.1", "localhost"));
 
@@ -270,15 +258,9 @@ fn a_situation_goes_on_in_workers_with_its_roles_and_cuts_but_never_without_a_ru
 #[test]
 fn a_task_switches_pre_vote_off_until_the_lesson_is_closed() {
     drive("?nodes=3&learn=terms-and-votes", |page| {
-        says(
-            page,
-            ".lesson-features",
-            "the nodes run without “store the vote on disk”",
-        );
+        says(page, ".lesson-features", "the nodes run without “store the vote on disk”");
         let ring_has = |count: usize| {
-            wait_until(30.0, &format!("{count} nodes on the ring"), || {
-                page.names(".node[data-node]").len() == count
-            })
+            wait_until(30.0, &format!("{count} nodes on the ring"), || page.names(".node[data-node]").len() == count)
         };
         ring_has(5);
         wait_until(30.0, "the label", || is_visible(page, ".lesson-features .warn"));
@@ -311,9 +293,7 @@ fn a_snapshot_is_two_clicks_away_and_a_phone_shows_its_logs_with_the_text() {
             let before = page.text(".lesson-head b");
             page.click(".top .learn");
             page.click(&format!("[data-sight]:nth-of-type({position})"));
-            wait_until(30.0, "another situation", || {
-                ![&*before, ""].contains(&&*page.text(".lesson-head b"))
-            });
+            wait_until(30.0, "another situation", || ![&*before, ""].contains(&&*page.text(".lesson-head b")));
         }
         says(page, "[data-do=lesson-next]", "Show the text");
         page.click("[data-do=lesson-next]");

@@ -153,10 +153,7 @@ fn a_page_that_ended_without_being_left_is_told_of(page: &Page) {
     page.leader_within(20.0);
     let said = page.text(".notices");
     assert!(said.contains("did not close normally"), "{said}");
-    assert!(
-        said.contains("continues from its disks") && said.contains("1 other run was not saved yet"),
-        "{said}"
-    );
+    assert!(said.contains("continues from its disks") && said.contains("1 other run was not saved yet"), "{said}");
     page.reload();
     page.leader_within(20.0);
     assert_eq!(page.text(".notices"), "");
@@ -277,14 +274,8 @@ fn a_tab_that_was_discarded_has_its_cluster_again_and_says_what_is_gone(page: &P
     assert_eq!(page.status().cluster, "cluster-0-n3");
     assert_eq!(page.pop_all(1), [42]);
     let said = page.text(".notices");
-    assert!(
-        said.contains("discarded this tab") && said.contains("continues from its disks"),
-        "{said}"
-    );
-    assert!(
-        said.contains("except for saved branches") && !said.contains("not saved yet"),
-        "{said}"
-    );
+    assert!(said.contains("discarded this tab") && said.contains("continues from its disks"), "{said}");
+    assert!(said.contains("except for saved branches") && !said.contains("not saved yet"), "{said}");
     assert!(said.contains("The page shows the present"), "{said}");
     page.shows_within(20.0, "[aria-label=Runs]", "Branch 1");
     is_judged_safe(page);

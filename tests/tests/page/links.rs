@@ -7,10 +7,8 @@ use tests::{Page, eventually, wait_until};
 fn cut(page: &Page) -> Vec<(u8, u8)> {
     let names = page.names(".link.cut");
     let cut = names.iter().map(|name| {
-        let numbers: Vec<u8> = name
-            .split(|letter: char| !letter.is_ascii_digit())
-            .filter_map(|part| part.parse().ok())
-            .collect();
+        let numbers: Vec<u8> =
+            name.split(|letter: char| !letter.is_ascii_digit()).filter_map(|part| part.parse().ok()).collect();
         assert!(name.ends_with(", cut") && numbers.len() == 2, "{name}");
         (numbers[0], numbers[1])
     });
@@ -43,9 +41,7 @@ pub(crate) fn a_partition_is_chosen_by_its_name_or_drawn(page: &Page) {
         page.click_text("details.partitions button", name);
     };
     choose("Split 3–2, leader in the smaller part");
-    let split = eventually(5.0, "six links are cut", || {
-        Some(cut(page)).filter(|cut| cut.len() == 6)
-    });
+    let split = eventually(5.0, "six links are cut", || Some(cut(page)).filter(|cut| cut.len() == 6));
     // The leader reaches one other node.
     let others = split.iter().filter(|(one, other)| *one == leader || *other == leader);
     assert_eq!(others.count(), 3, "{split:?}, led by Node {leader}");
@@ -53,9 +49,7 @@ pub(crate) fn a_partition_is_chosen_by_its_name_or_drawn(page: &Page) {
     choose("All reach all");
     wait_until(5.0, "no link is cut", || cut(page).is_empty());
     choose("Chain");
-    wait_until(5.0, "a chain", || {
-        cut(page) == [(1, 3), (1, 4), (1, 5), (2, 4), (2, 5), (3, 5)]
-    });
+    wait_until(5.0, "a chain", || cut(page) == [(1, 3), (1, 4), (1, 5), (2, 4), (2, 5), (3, 5)]);
     choose("All reach all");
     wait_until(5.0, "no link is cut", || cut(page).is_empty());
 
@@ -65,8 +59,5 @@ pub(crate) fn a_partition_is_chosen_by_its_name_or_drawn(page: &Page) {
     assert_eq!(page.status().up().count(), 5, "the line ends on no button");
     draw_around(page, &[2, 3]);
     wait_until(5.0, "and mended", || cut(page).is_empty());
-    assert_eq!(
-        page.eval("return document.querySelector('.lasso polygon').getAttribute('points')"),
-        json!("")
-    );
+    assert_eq!(page.eval("return document.querySelector('.lasso polygon').getAttribute('points')"), json!(""));
 }

@@ -33,9 +33,7 @@ fn files(page: &Page) -> usize {
 }
 
 fn nothing_is_made(page: &Page) {
-    wait_until(120.0, "nothing is being made", || {
-        page.eval("return document.querySelector('.making')").is_null()
-    });
+    wait_until(120.0, "nothing is being made", || page.eval("return document.querySelector('.making')").is_null());
 }
 
 fn opened(page: &Page) {
@@ -106,16 +104,12 @@ fn a_long_export_can_be_cancelled_and_leaves_nothing(page: &Page) {
     for what in ["jsonl", "chrome", "shiviz"] {
         page.eval(CANCEL);
         presses(page, &format!("make {what}"));
-        wait_until(120.0, "it is cancelled", || {
-            page.eval("return window.meanwhile").is_null()
-        });
+        wait_until(120.0, "it is cancelled", || page.eval("return window.meanwhile").is_null());
         nothing_is_made(page);
     }
     // The script learns about it.
     page.eval(CANCEL);
-    let why = page
-        .try_eval("return await ftqueue.trace()")
-        .expect_err("it is cancelled");
+    let why = page.try_eval("return await ftqueue.trace()").expect_err("it is cancelled");
     assert!(why.contains("the trace was cancelled on the page"), "{why}");
     nothing_is_made(page);
     assert_eq!(page.text(".notices"), "");
@@ -125,10 +119,7 @@ fn a_long_export_can_be_cancelled_and_leaves_nothing(page: &Page) {
     let made = page.eval(
         "return { types: window.files.map(({ type }) => type), begins: (await window.files[0].text()).slice(0, 9) };",
     );
-    assert_eq!(
-        made,
-        serde_json::json!({ "types": ["application/edn"], "begins": "{:index 0" })
-    );
+    assert_eq!(made, serde_json::json!({ "types": ["application/edn"], "begins": "{:index 0" }));
     nothing_is_made(page);
 }
 

@@ -35,9 +35,7 @@ fn wipe(page: &Page, id: u8) {
 
 fn wipe_and_start(page: &Page, id: u8) {
     wipe(page, id);
-    eventually(20.0, "the wiped node starts", || {
-        page.try_eval(&format!("await ftqueue.restart({id})")).ok()
-    });
+    eventually(20.0, "the wiped node starts", || page.try_eval(&format!("await ftqueue.restart({id})")).ok());
 }
 
 #[test]
@@ -51,12 +49,9 @@ fn a_lost_push_is_red_and_names_the_wiped_disk() {
         page.crash(1);
         wipe_and_start(page, 2);
         page.restart(3);
-        for (width, place) in [
-            (1440, ".verdict.bad"),
-            (1366, ".verdict.bad"),
-            (1024, ".violation"),
-            (380, ".violation"),
-        ] {
+        for (width, place) in
+            [(1440, ".verdict.bad"), (1366, ".verdict.bad"), (1024, ".violation"), (380, ".violation")]
+        {
             page.resize(width, 900);
             let said = eventually(30.0, "the lost write", || {
                 Some(page.text(place)).filter(|said| said.contains("push 1 99 was answered ok and is gone"))
@@ -76,9 +71,7 @@ fn a_cluster_with_two_wiped_disks_of_three_waits_until_a_person_recovers_it() {
         (2..=3).for_each(|id| wipe_and_start(page, id));
         let shows = |text: &str| page.shows_within(30.0, ".offers", text);
         shows("Voters without their data: 2 of 3");
-        wait_until(20.0, "Node 1 asks for votes in vain", || {
-            page.status().node(1).role == "pre-candidate"
-        });
+        wait_until(20.0, "Node 1 asks for votes in vain", || page.status().node(1).role == "pre-candidate");
         says(page, ".headline", "too few nodes have their data");
         says(page, ".story-log", "The cluster waits for a recovery.");
         page.eval("await ftqueue.timings()");
@@ -171,11 +164,7 @@ fn a_removed_node_shows_its_log_after_a_recovery_from_it() {
         (2..=3).for_each(|id| wipe_and_start(page, id));
         says(page, ".offers", "Voters without their data");
         page.click("[data-do=recover]");
-        says(
-            page,
-            ".offers",
-            "with the log of Node 1. Members afterwards: Nodes 2, 3.",
-        );
+        says(page, ".offers", "with the log of Node 1. Members afterwards: Nodes 2, 3.");
         page.click("[data-do='recover now']");
         says(page, ".notices", "a new history");
         page.leader_within(20.0);

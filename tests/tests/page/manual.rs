@@ -27,10 +27,7 @@ fn carry_out(page: &Page, command: &str, argument: &str) {
         "sentence" => {
             let all = sentences(page);
             let position = all.iter().rposition(|sentence| sentence.contains(argument));
-            go_to_sentence(
-                page,
-                position.unwrap_or_else(|| panic!("“{argument}” is not in {all:#?}")),
-            );
+            go_to_sentence(page, position.unwrap_or_else(|| panic!("“{argument}” is not in {all:#?}")));
         }
         "click" => {
             page.find(argument);

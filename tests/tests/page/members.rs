@@ -39,13 +39,7 @@ fn has_voters(page: &Page, voters: &[u8]) {
 fn finds(page: &Page, step_us: usize, is_wanted: impl Fn(&Value) -> bool) {
     let branch = page.branch_within(20.0);
     let instants = branch["at_us"].as_u64().unwrap()..branch["end_us"].as_u64().unwrap();
-    assert!(
-        instants
-            .step_by(step_us)
-            .any(|at| is_wanted(&look(page, at)["configuration"])),
-        "{}",
-        past(page)
-    );
+    assert!(instants.step_by(step_us).any(|at| is_wanted(&look(page, at)["configuration"])), "{}", past(page));
 }
 
 #[test]
@@ -157,10 +151,7 @@ fn a_branch_of_a_fixed_cluster_grows_through_a_joint_configuration_and_goes_live
 
         goes_back(page, past(page)["at_us"].as_u64().unwrap());
         has_voters(page, &[1, 2, 3, 4]);
-        assert_eq!(
-            page.eval("return (await ftqueue.status()).features.change_members"),
-            true
-        );
+        assert_eq!(page.eval("return (await ftqueue.status()).features.change_members"), true);
         is_judged_safe(page);
     });
 }
@@ -174,11 +165,9 @@ fn on_a_phone_a_change_is_refused_waits_and_is_cancelled() {
         says(page, ".notices", "no voter would remain");
         page.tap("[data-do=add-learner]");
         becomes(page, 2, "learner");
-        for (call, why) in [
-            ("makeLeader(2)", "not a voter"),
-            ("removeNode(3)", "from 1 to 2"),
-            ("addNode(3)", "learner"),
-        ] {
+        for (call, why) in
+            [("makeLeader(2)", "not a voter"), ("removeNode(3)", "from 1 to 2"), ("addNode(3)", "learner")]
+        {
             let error = page.try_eval(&format!("await ftqueue.{call}")).unwrap_err();
             assert!(error.contains(why), "{call}: {error}");
         }
@@ -223,8 +212,6 @@ fn fifteen_nodes_run_and_no_panel_moves_for_them() {
         assert_eq!(page.eval(covered), json!([]));
         page.become_phone();
         // *You* glide to a free place in the smaller ring.
-        wait_until(10.0, "nothing is covered on a phone", || {
-            page.eval(covered) == json!([])
-        });
+        wait_until(10.0, "nothing is covered on a phone", || page.eval(covered) == json!([]));
     });
 }

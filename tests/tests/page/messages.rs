@@ -94,9 +94,7 @@ fn a_message_on_its_way_is_held_where_it_is_clicked_on_the_timeline() {
             let leader = page.status().leader?;
             let before = page.status().node(leader).last_index;
             page.eval("ftqueue.submit('push 1 42')");
-            wait_until(20.0, "the leader sends it", || {
-                page.status().node(leader).last_index > before
-            });
+            wait_until(20.0, "the leader sends it", || page.status().node(leader).last_index > before);
             page.set_time_running(false);
             // This answer comes when the timeline has all that the nodes have done.
             page.eval(&format!("await ftqueue.why('role of node {leader}')"));
@@ -108,18 +106,13 @@ fn a_message_on_its_way_is_held_where_it_is_clicked_on_the_timeline() {
         });
         wait_until(5.0, "time is stopped again", || page.status().rate == 0.0);
         page.shows_within(5.0, "[data-do=slow-pause]", "Go on");
-        assert!(
-            page.eval("return await ftqueue.past()").is_null(),
-            "the present is shown"
-        );
+        assert!(page.eval("return await ftqueue.past()").is_null(), "the present is shown");
         let offered = eventually(5.0, "the actions on the message", || {
             Some(page.text("#inside")).filter(|text| text.contains("Drop it"))
         });
         assert!(offered.contains("Hold it"), "{offered}");
         page.click("[data-do='operate drop']");
-        wait_until(5.0, "the message is gone, while time is stopped", || {
-            !page.text("#inside").contains("Drop it")
-        });
+        wait_until(5.0, "the message is gone, while time is stopped", || !page.text("#inside").contains("Drop it"));
         page.set_time_running(true);
         says(page, "search", "drop a message");
         page.shows_within(10.0, "#inside", "drop a message");

@@ -11,10 +11,7 @@ use crate::what_if::link_to_last_episode;
 
 /// Goes to each sentence of the story, and returns what the stage shows there.
 fn screens(page: &Page) -> Vec<String> {
-    let count = page
-        .eval("return document.querySelectorAll('.episode [data-at]').length")
-        .as_u64()
-        .unwrap();
+    let count = page.eval("return document.querySelectorAll('.episode [data-at]').length").as_u64().unwrap();
     let screen = |position| {
         page.eval(&format!(
         "const button = document.querySelectorAll('.episode [data-at]')[{position}];

@@ -19,10 +19,7 @@ fn made(nodes: u8, product: ExportKind) -> Vec<u8> {
     let mut world = World::new(&scenario).unwrap();
     world.record_inputs();
     world.run_until(Instant(3_000_000), |_| false).unwrap();
-    let mut recorder = Recorder::new(
-        (1..=nodes).map(NodeId).collect(),
-        Clock::new(ClockSetting::starting_at(0.0)),
-    );
+    let mut recorder = Recorder::new((1..=nodes).map(NodeId).collect(), Clock::new(ClockSetting::starting_at(0.0)));
     for told in world.take_segments() {
         recorder.recording.add_segment(told.node, told.boot, told.segment);
     }
@@ -75,11 +72,7 @@ fn shows(page: &Page) -> [usize; 3] {
         let count = page.eval(&format!("return document.querySelectorAll(`{selector}`).length"));
         count.as_u64().unwrap() as usize
     };
-    [
-        count("[data-node]"),
-        count(".link"),
-        count("[aria-label='Whose queues'] option"),
-    ]
+    [count("[data-node]"), count(".link"), count("[aria-label='Whose queues'] option")]
 }
 
 fn of(nodes: usize) -> [usize; 3] {
@@ -190,13 +183,8 @@ fn a_file_larger_than_any_run_is_refused_unread(page: &Page) {
          field.files = transfer.files;
          field.dispatchEvent(new Event('change', { bubbles: true }));",
     );
-    let said = eventually(5.0, "a notice", || {
-        Some(page.text(".notices")).filter(|text| text.contains("film.mp4"))
-    });
-    assert!(
-        said.contains("382 MB") && said.contains("Nothing has changed"),
-        "{said}"
-    );
+    let said = eventually(5.0, "a notice", || Some(page.text(".notices")).filter(|text| text.contains("film.mp4")));
+    assert!(said.contains("382 MB") && said.contains("Nothing has changed"), "{said}");
     assert_eq!(page.eval("return window.read"), 0);
     assert_eq!(past(page), Value::Null);
     new_queue(page);
@@ -243,8 +231,7 @@ pub(crate) fn a_png_has_a_background_in_any_mode(page: &Page) {
 
 /// Returns how many percent of a file are opened, while it is being opened.
 fn percent(page: &Page) -> Option<u64> {
-    page.eval("return document.querySelector('.opening progress')?.value ?? null")
-        .as_u64()
+    page.eval("return document.querySelector('.opening progress')?.value ?? null").as_u64()
 }
 
 fn an_hour_is_opened_before_ones_eyes_and_can_be_cancelled(page: &Page) {
@@ -252,11 +239,7 @@ fn an_hour_is_opened_before_ones_eyes_and_can_be_cancelled(page: &Page) {
     gives(page, "hour.ftq", &hour, true);
     let first = eventually(20.0, "it is being opened", || percent(page));
     eventually(30.0, "progress", || percent(page).filter(|now| *now > first));
-    assert!(
-        page.text(".opening").contains("Opening hour.ftq"),
-        "{}",
-        page.text(".opening")
-    );
+    assert!(page.text(".opening").contains("Opening hour.ftq"), "{}", page.text(".opening"));
     // The page answers meanwhile, and nothing else changes.
     assert!(past(page).is_null());
     new_queue(page);

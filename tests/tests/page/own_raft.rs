@@ -38,10 +38,7 @@ fn paste(page: &Page, expression: &str) {
 }
 
 fn paste_file(page: &Page, name: &str) {
-    paste(
-        page,
-        &Value::from(std::fs::read_to_string(sample(name)).unwrap()).to_string(),
-    );
+    paste(page, &Value::from(std::fs::read_to_string(sample(name)).unwrap()).to_string());
 }
 
 fn has_no_serious_problem(page: &Page) {
@@ -65,23 +62,15 @@ fn an_operator_drops_a_folder_reads_why_the_leader_changed_and_sends_a_link() {
         page.click("#own-raft .warnings .source");
         says(page, CHOSEN_LINE, "lost TCP streaming connection");
         has_no_serious_problem(page);
-        page.type_into(
-            "#own-raft .theirs .picture",
-            format!("1{}{}", char::from(Key::Home), char::from(Key::Right)),
-        );
+        page.type_into("#own-raft .theirs .picture", format!("1{}{}", char::from(Key::Home), char::from(Key::Right)));
         says(page, CHOSEN_LINE, "newRaft");
         assert_eq!(page.status().up().count(), 3, "the typed digit has crashed no node");
 
         page.click_text("#own-raft .file-tools button", "Share…");
-        let shared = || {
-            page.eval("return document.querySelector('#own-raft .shared-text').value")
-                .to_string()
-        };
-        for (words, has_unused) in [
-            ("the used words", false),
-            ("lines of these files", true),
-            ("the used words", false),
-        ] {
+        let shared = || page.eval("return document.querySelector('#own-raft .shared-text').value").to_string();
+        for (words, has_unused) in
+            [("the used words", false), ("lines of these files", true), ("the used words", false)]
+        {
             if page.eval("return document.querySelector('#own-raft .share-all').checked") != has_unused {
                 page.click("#own-raft .share-all");
             }
@@ -96,20 +85,18 @@ fn an_operator_drops_a_folder_reads_why_the_leader_changed_and_sends_a_link() {
             .unwrap()
             .to_owned();
     });
-    drive(
-        &format!("?nodes=1&lang=de&theme=dark#{}", link.split_once('#').unwrap().1),
-        |page| {
-            says(page, HEADLINE, "n3 fiel aus");
-            page.resize(380, 800);
-            has_no_serious_problem(page);
-            wait_until(10.0, "a picture that fits", || {
-                let fits = "const { scrollWidth } = document.querySelector('#own-raft .run'); return scrollWidth <= innerWidth";
-                page.eval(fits) == true
-            });
-            page.click("#own-raft .dismiss");
-            wait_until(10.0, "the address", || page.eval("return location.hash") == "");
-        },
-    );
+    drive(&format!("?nodes=1&lang=de&theme=dark#{}", link.split_once('#').unwrap().1), |page| {
+        says(page, HEADLINE, "n3 fiel aus");
+        page.resize(380, 800);
+        has_no_serious_problem(page);
+        wait_until(10.0, "a picture that fits", || {
+            let fits =
+                "const { scrollWidth } = document.querySelector('#own-raft .run'); return scrollWidth <= innerWidth";
+            page.eval(fits) == true
+        });
+        page.click("#own-raft .dismiss");
+        wait_until(10.0, "the address", || page.eval("return location.hash") == "");
+    });
 }
 
 #[test]
@@ -150,11 +137,7 @@ fn a_student_pastes_a_red_test_marks_a_line_and_sees_our_run_beside_it() {
         page.click("#own-raft .is-broken > button");
         page.shows_within(120.0, "#own-raft .ours", "leader, term");
         says(page, "#own-raft .ours h4", "“step down for a newer term”");
-        says(
-            page,
-            "#own-raft .ours-violation",
-            "breaks the guarantee “Election Safety”",
-        );
+        says(page, "#own-raft .ours-violation", "breaks the guarantee “Election Safety”");
     });
 }
 
@@ -192,12 +175,7 @@ fn pasted_logs_add_up_and_a_failed_or_cancelled_reading_loses_nothing(page: &Pag
 
 fn a_dropped_lesson_still_goes_to_the_page(page: &Page) {
     crate::opening::recorder_is_there(page);
-    gives(
-        page,
-        "mine.txt",
-        b"title: My dropped lesson\nstep: One\nsay: Hello",
-        true,
-    );
+    gives(page, "mine.txt", b"title: My dropped lesson\nstep: One\nsay: Hello", true);
     says(page, "#page", "My dropped lesson");
     assert_eq!(page.eval("return document.querySelector('#own-raft')"), Value::Null);
     page.click(".lesson .close");

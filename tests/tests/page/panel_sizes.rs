@@ -53,9 +53,7 @@ fn no_panel_moves_whatever_happens() {
             page.click_text("button", "Start load");
             // A person has opened this list, so the panel has grown.
             let with_list = sizes(page);
-            wait_until(20.0, "logs that are longer than their panel", || {
-                page.status().commit_index > 60
-            });
+            wait_until(20.0, "logs that are longer than their panel", || page.status().commit_index > 60);
             assert_eq!(sizes(page), with_list, "under load, at {width} × {height}");
             page.click(".load summary");
             same("under load");

@@ -109,14 +109,7 @@ fn busy(page: &Page) {
     page.resize(1440, 900);
     let leader = page.leader_within(10.0);
     recorder_is_there(page);
-    for command in [
-        "create_queue 7",
-        "push 1 42",
-        "push 1 7",
-        "push 1 19",
-        "create_queue 9",
-        "pop 1",
-    ] {
+    for command in ["create_queue 7", "push 1 42", "push 1 7", "push 1 19", "create_queue 9", "pop 1"] {
         page.value_of(command);
     }
     page.crash(leader);

@@ -43,11 +43,7 @@ fn begins_a_branch(page: &Page) {
 #[test]
 fn nothing_that_the_page_does_is_against_its_policy() {
     let in_workers = format!("{HEARS}\n{BREAKS}");
-    let scripts = [
-        ("start.js", HEARS),
-        ("worker.js", &in_workers),
-        ("recorder-worker.js", &in_workers),
-    ];
+    let scripts = [("start.js", HEARS), ("worker.js", &in_workers), ("recorder-worker.js", &in_workers)];
     drive_site(&Site::with_scripts("policy", &scripts), "?nodes=3", |page| {
         let leader = page.leader_within(20.0);
         page.value_of("create_queue 7");

@@ -4,15 +4,7 @@ use serde_json::Value;
 use tests::{Page, Site, drive, drive_patiently, eventually, wait_until};
 
 /// Calls that the recorder answers.
-const ASKED: [&str; 7] = [
-    "trace()",
-    "past()",
-    "timings()",
-    "look()",
-    "look(100)",
-    "reconstruct(1)",
-    "why('verdict')",
-];
+const ASKED: [&str; 7] = ["trace()", "past()", "timings()", "look()", "look(100)", "reconstruct(1)", "why('verdict')"];
 
 /// Returns the result of a call, or the reason of its rejection.
 fn settles(page: &Page, call: &str) -> Result<Value, String> {
@@ -61,10 +53,7 @@ fn when_the_recorder_stops_who_asked_it_and_who_asks_is_told() {
         ));
         for said in settled.as_array().unwrap() {
             let said = said.as_str().unwrap();
-            assert!(
-                said.starts_with("rejected: ") && said.contains("has stopped"),
-                "{settled}"
-            );
+            assert!(said.starts_with("rejected: ") && said.contains("has stopped"), "{settled}");
         }
         for call in ASKED {
             let why = settles(page, call).expect_err(call);
@@ -86,9 +75,7 @@ fn of_twelve_thousand_operations_each_is_answered_or_refused() {
              all.forEach((one) => one.then(() => window.settled++));
              window.all = Promise.all(all);"
         ));
-        wait_until(200.0, "every promise settles", || {
-            page.eval("return window.settled") == 12_000
-        });
+        wait_until(200.0, "every promise settles", || page.eval("return window.settled") == 12_000);
         let count = page.eval(
             "const count = {};
              for (const { ok, text } of await window.all) {
@@ -101,9 +88,7 @@ fn of_twelve_thousand_operations_each_is_answered_or_refused() {
         assert_eq!(answered + refused, 12_000, "{count}");
         assert!(refused > 1_000, "{count}");
         assert_eq!(page.value_of(&format!("qsize {qid}")), answered);
-        wait_until(5.0, "no line is in progress", || {
-            !page.text("[aria-label=Results]").contains("in progress")
-        });
+        wait_until(5.0, "no line is in progress", || !page.text("[aria-label=Results]").contains("in progress"));
     });
 }
 
@@ -116,10 +101,7 @@ fn where_no_node_runs_for_good_a_script_is_told_so() {
         });
         assert_eq!(outcome["ok"], false);
         let text = outcome["text"].as_str().unwrap();
-        assert!(
-            text.contains("no node runs") && text.contains("still in progress"),
-            "{text}"
-        );
+        assert!(text.contains("no node runs") && text.contains("still in progress"), "{text}");
         // The operation really is still in progress.
         for id in 1..=3 {
             page.restart(id);

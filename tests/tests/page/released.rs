@@ -41,12 +41,7 @@ fn read_json(release: &str, name: &str) -> Value {
 fn private_files(release: &str) -> Vec<(String, Vec<u8>)> {
     let folder = Path::new(RELEASED).join(release).join("opfs/ftqueue/cluster-0-n5");
     let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    let file = |path: PathBuf| {
-        (
-            path.file_name().unwrap().to_str().unwrap().to_owned(),
-            fs::read(path).unwrap(),
-        )
-    };
+    let file = |path: PathBuf| (path.file_name().unwrap().to_str().unwrap().to_owned(), fs::read(path).unwrap());
     paths.map(file).collect()
 }
 
@@ -84,10 +79,7 @@ fn has_every_queue(page: &Page, voters: [u8; 5], (term, index): (u64, u64)) {
     let status = page.status();
     assert_eq!(status.storage, "opfs");
     assert!(status.term >= term && status.commit_index > index, "{status:?}");
-    assert_eq!(
-        page.eval("return (await ftqueue.status()).configuration.voters"),
-        json!(voters)
-    );
+    assert_eq!(page.eval("return (await ftqueue.status()).configuration.voters"), json!(voters));
     wait_until(SECONDS_MAX, "every voter has every entry", || {
         let status = page.status();
         let has_all = |node: &tests::Node| node.error.is_none() && node.commit_index == status.commit_index;
@@ -120,11 +112,7 @@ fn the_cluster_that_a_browser_stored_with_release_e68f273_continues() {
 
 #[test]
 fn the_clusters_that_a_browser_stored_with_later_releases_continue_with_their_members() {
-    RELEASES
-        .into_iter()
-        .skip(1)
-        .chain(WITH_EPISODES)
-        .for_each(continue_with_members);
+    RELEASES.into_iter().skip(1).chain(WITH_EPISODES).for_each(continue_with_members);
 }
 
 fn continue_with_members(release: &str) {
@@ -153,9 +141,7 @@ fn open_link(release: &str) {
     let link = read(release, "link.txt");
     let expected = &read_json(release, "past.json")["past"];
     visit(link[link.find(['?', '#']).unwrap()..].trim_end(), |page| {
-        let shown = eventually(SECONDS_MAX, "the run of the link", || {
-            Some(past(page)).filter(|past| !past.is_null())
-        });
+        let shown = eventually(SECONDS_MAX, "the run of the link", || Some(past(page)).filter(|past| !past.is_null()));
         for field in ["at_us", "hash", "leader", "term", "commit_index"] {
             assert_eq!(shown[field], expected[field], "{field}");
         }
@@ -180,19 +166,12 @@ fn play_episode_and_what_if(release: &str) {
     let [episode, what_if] = ["episode-link.txt", "what-if-link.txt"].map(|name| read(release, name));
     let winners = read_json(release, "winners.json");
     visit(&format!("?nodes=1{}", what_if.trim_end()), |page| {
-        let difference = format!(
-            "Node {} leads instead of Node {}.",
-            winners["what-if"], winners["episode"]
-        );
+        let difference = format!("Node {} leads instead of Node {}.", winners["what-if"], winners["episode"]);
         let ending = crate::what_if::ending(page);
         assert!(ending.contains(&difference), "{ending}");
         page.click("[data-do=pair-close]");
         page.eval(&format!("location.hash = '{}'", episode.trim_end()));
-        says(
-            page,
-            ".story-log",
-            &format!("Node {} gets 3 of 5 votes and becomes leader.", winners["episode"]),
-        );
+        says(page, ".story-log", &format!("Node {} gets 3 of 5 votes and becomes leader.", winners["episode"]));
         // A notice would say that the states differ.
         assert_eq!(page.text(".notices"), "");
     });
@@ -305,9 +284,7 @@ fn addresses_in_groups(page: &Page) -> Vec<Vec<Address>> {
         let queries = page.eval(&format!("{program}\nreturn addresses.map(([address]) => address);"));
         for (place, query) in queries.as_array().unwrap().iter().enumerate() {
             let query = query.as_str().unwrap().to_owned();
-            let group = GROUPS
-                .iter()
-                .position(|words| words.iter().any(|word| query.contains(word)));
+            let group = GROUPS.iter().position(|words| words.iter().any(|word| query.contains(word)));
             let check = format!("{program}\nreturn await addresses[{place}][1]();");
             match group {
                 Some(group) => groups[group].push(Address { query, check }),

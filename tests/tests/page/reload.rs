@@ -14,10 +14,7 @@ fn a_branch_is_here_after_a_reload_with_the_run_that_it_leaves() {
         let runs = || page.text("[aria-label=Runs]");
         wait_until(10.0, "a branch", || runs().contains("Branch 1"));
         let shown = page.branch_within(10.0);
-        assert_eq!(
-            shown["nodes"][0]["up"], false,
-            "the node was crashed in the branch: {shown}"
-        );
+        assert_eq!(shown["nodes"][0]["up"], false, "the node was crashed in the branch: {shown}");
         page.shows_within(20.0, ".kept", "branches saved");
         page.reload();
         page.leader_within(10.0);

@@ -145,9 +145,7 @@ fn a_member_that_was_down_is_of_the_same_time() {
         let crashed = now_us(page);
         // Later than the node's own clock, which may be slightly ahead. The node restarts while the recorder still
         // waits for its last inputs.
-        let then = eventually(10.0, "a moment", || {
-            Some(now_us(page)).filter(|now| *now > crashed + 40_000)
-        });
+        let then = eventually(10.0, "a moment", || Some(now_us(page)).filter(|now| *now > crashed + 40_000));
         page.restart(5);
         for _ in 0..2 {
             let leader = page.leader_within(10.0);
@@ -177,9 +175,7 @@ fn a_step_to_where_all_were_down_leaves_a_cluster_that_can_be_started(page: &Pag
         page.crash(id);
     }
     let crashed = now_us(page);
-    let then = eventually(10.0, "a moment", || {
-        Some(now_us(page)).filter(|now| *now > crashed + 500_000)
-    });
+    let then = eventually(10.0, "a moment", || Some(now_us(page)).filter(|now| *now > crashed + 500_000));
     for id in 1..=3 {
         page.restart(id);
     }
@@ -258,9 +254,8 @@ fn a_full_disk_in_the_middle_changes_nothing(page: &Page) {
     for mode in ["full", "full at the record"] {
         interferes(page, mode);
         asks_to_go_back(page, then);
-        let said = eventually(20.0, mode, || {
-            Some(page.text(".notices")).filter(|text| text.contains("was not rolled back"))
-        });
+        let said =
+            eventually(20.0, mode, || Some(page.text(".notices")).filter(|text| text.contains("was not rolled back")));
         assert!(said.contains("the disk is full"), "{said}");
         page.click_named("Dismiss");
         back_to_now(page);
@@ -321,10 +316,7 @@ fn a_log_of_another_epoch_is_refused_by_name(page: &Page) {
         .ok()
     });
     let why = page.try_eval("await ftqueue.restart(2)").unwrap_err();
-    assert!(
-        why.contains("epoch 0") && why.contains(&format!("epoch {stands}")),
-        "{why}"
-    );
+    assert!(why.contains("epoch 0") && why.contains(&format!("epoch {stands}")), "{why}");
     assert!(page.text(".notices").contains("until its disk is wiped"));
     page.value_of("push 1 1");
 
@@ -358,17 +350,13 @@ fn a_strangers_run_goes_on_beside_ones_own_cluster() {
             page.branch_within(20.0);
             look(page, 3_000_000);
             presses(page, "go-live");
-            let said = eventually(5.0, "the question", || {
-                Some(page.text(".question")).filter(|text| text.contains("beside"))
-            });
+            let said =
+                eventually(5.0, "the question", || Some(page.text(".question")).filter(|text| text.contains("beside")));
             assert!(said.contains(&format!("second cluster with {nodes} nodes")), "{said}");
             presses(page, "go-live now");
             let beside = eventually(20.0, "the cluster beside", || {
                 let status = page.try_eval("return (await ftqueue.status()).cluster").ok()?;
-                status
-                    .as_str()
-                    .filter(|name| name.starts_with("beside-"))
-                    .map(str::to_owned)
+                status.as_str().filter(|name| name.starts_with("beside-")).map(str::to_owned)
             });
             page.wait();
             page.leader_within(20.0);
@@ -428,11 +416,7 @@ fn back_and_forth_under_load() {
         while ledger.went < steps {
             ledger.round(page, rounds);
             rounds += 1;
-            assert!(
-                rounds <= 6 + 2 * steps,
-                "it went back {} times of {rounds}",
-                ledger.went
-            );
+            assert!(rounds <= 6 + 2 * steps, "it went back {} times of {rounds}", ledger.went);
         }
         page.leader_within(20.0);
         let popped = pops_everything(page);
@@ -440,10 +424,8 @@ fn back_and_forth_under_load() {
         assert_eq!(once.len(), popped.len(), "each is there once: {popped:?}");
         let missing: Vec<_> = ledger.must.difference(&once).collect();
         assert!(missing.is_empty(), "acknowledged but missing: {missing:?}");
-        let strange: Vec<_> = once
-            .iter()
-            .filter(|item| !ledger.may.contains(item) && !ledger.must.contains(item))
-            .collect();
+        let strange: Vec<_> =
+            once.iter().filter(|item| !ledger.may.contains(item) && !ledger.must.contains(item)).collect();
         assert!(strange.is_empty(), "undone and still there: {strange:?}");
         println!(
             "{rounds} rounds, {} rollbacks, {} pushes acknowledged in the current history, {} unanswered",

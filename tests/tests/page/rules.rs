@@ -29,17 +29,10 @@ fn a_branch_without_a_rule_violates_a_guarantee_and_the_page_names_the_rule() {
         page.leader_within(30.0);
         says(".verdicts", "safe");
         let guarantees = page.eval("return document.querySelector('.checked-guarantees').textContent");
-        assert!(
-            guarantees
-                .to_string()
-                .contains("commit index decreases only when it restarts"),
-            "{guarantees}"
-        );
+        assert!(guarantees.to_string().contains("commit index decreases only when it restarts"), "{guarantees}");
         switch_off(page, "wait_for_fsync");
         says(".runs", "rule off");
-        wait_until(30.0, "the mark of the shown branch", || {
-            page.text(".top > .ablated") == "rule off"
-        });
+        wait_until(30.0, "the mark of the shown branch", || page.text(".top > .ablated") == "rule off");
         page.resize(1440, 900);
         covers_no_control(page, ".top > .ablated");
 
@@ -53,9 +46,7 @@ fn a_branch_without_a_rule_violates_a_guarantee_and_the_page_names_the_rule() {
 
         page.click("[data-do=now]");
         says(".mode", "Live");
-        wait_until(30.0, "no mark on the live run", || {
-            page.text(".top > .ablated").is_empty()
-        });
+        wait_until(30.0, "no mark on the live run", || page.text(".top > .ablated").is_empty());
         page.counts_within(30.0, "2 needed");
         switch_off(page, "full_majority");
         page.counts_within(30.0, "1 needed");
@@ -80,10 +71,6 @@ fn the_page_names_and_shows_the_first_step_that_breaks_a_rule() {
 
         page.click("[data-do=wrong-step]");
         let shown_us = eventually(30.0, "the instant of the step", || past(page)["at_us"].as_u64());
-        says(
-            page,
-            ".missing-rule",
-            &format!("The step at {:.6} s", shown_us as f64 / 1e6),
-        );
+        says(page, ".missing-rule", &format!("The step at {:.6} s", shown_us as f64 / 1e6));
     });
 }

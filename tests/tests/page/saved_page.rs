@@ -217,14 +217,10 @@ fn what_a_person_wrote_stays_text_in_a_file_with_logs() {
             Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/own-raft/readers/tests/samples/etcd-json/n1.log");
         let text = fs::read_to_string(log).unwrap() + MARKUP;
         page.find("#own-raft[open]");
-        page.eval(&format!(
-            "document.querySelector('#own-raft .pasted').value = {}",
-            serde_json::json!(text)
-        ));
+        page.eval(&format!("document.querySelector('#own-raft .pasted').value = {}", serde_json::json!(text)));
         page.click_text("#own-raft .begin button", "Read the pasted lines");
-        let answer = eventually(30.0, "the answer", || {
-            Some(page.text(".first-answer .first-line")).filter(|it| !it.is_empty())
-        });
+        let answer =
+            eventually(30.0, "the answer", || Some(page.text(".first-answer .first-line")).filter(|it| !it.is_empty()));
         page.click_text("#own-raft .file-tools button", "Share…");
         let html = saved_by(page, || page.click("#own-raft .save-page"));
         assert!(!html.contains("onerror=ran"));
@@ -242,14 +238,9 @@ fn what_a_person_wrote_stays_text_in_a_file_with_logs() {
 fn the_page_that_ftq_exports_opens_its_run() {
     let [ftq, site] =
         ["FTQUEUE_FTQ", "FTQUEUE_SITE"].map(|name| std::env::var(name).expect("cargo xtask test sets it"));
-    let (run, out) = (
-        concat!(env!("CARGO_MANIFEST_DIR"), "/kept/calm.ftq"),
-        tests::shared_path("calm.html"),
-    );
+    let (run, out) = (concat!(env!("CARGO_MANIFEST_DIR"), "/kept/calm.ftq"), tests::shared_path("calm.html"));
     let mut export = test_kit::process::command(ftq);
-    export
-        .args(["export", run, "--to", "html", "--site", &site, "--out"])
-        .arg(&out);
+    export.args(["export", run, "--to", "html", "--site", &site, "--out"]).arg(&out);
     assert!(export.status().unwrap().success());
     drive_address(&format!("file://{}", out.display()), |page| {
         assert!(page.branch_within(60.0).to_string().contains("calm.ftq"));
@@ -269,10 +260,7 @@ fn a_file_that_is_cut_off_or_damaged_says_so() {
         page.load(&file_with("cut.html", &whole[..whole.find("<script>").unwrap() + 100]));
         says(page, "body", "the file was cut off");
         for name in ["page_bg.wasm", "recorder_bg.wasm"] {
-            page.load(&file_with(
-                "damaged.html",
-                &[&whole[..inside(name)], &whole[inside(name) + 400..]].concat(),
-            ));
+            page.load(&file_with("damaged.html", &[&whole[..inside(name)], &whole[inside(name) + 400..]].concat()));
             page.shows_within(30.0, "body", "This file is damaged");
         }
     });

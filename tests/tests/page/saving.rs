@@ -19,9 +19,7 @@ pub(crate) fn downloads(name: &str) -> PathBuf {
 pub(crate) fn downloaded(folder: &Path, suffix: &str) -> Vec<u8> {
     eventually(20.0, suffix, || {
         let files = std::fs::read_dir(folder).ok()?.flatten();
-        let found = files
-            .map(|file| file.path())
-            .find(|path| path.to_string_lossy().ends_with(suffix))?;
+        let found = files.map(|file| file.path()).find(|path| path.to_string_lossy().ends_with(suffix))?;
         std::fs::read(found).ok().filter(|bytes| !bytes.is_empty())
     })
 }
@@ -65,9 +63,7 @@ fn runs_are_saved_opened_and_exported() {
         recorder_is_there(page);
         a_run_of_three_opens_on_a_page_of_five(page);
         opens(page, "run.ftqr", &kept);
-        let again = eventually(20.0, "the run", || {
-            Some(past(page)).filter(|past| past["at_us"] == shown["at_us"])
-        });
+        let again = eventually(20.0, "the run", || Some(past(page)).filter(|past| past["at_us"] == shown["at_us"]));
         assert_eq!(again["hash"], shown["hash"]);
         nothing_comes_from_another_origin(page);
     });

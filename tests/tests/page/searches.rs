@@ -18,11 +18,7 @@ fn elect_another(page: &Page) {
     page.crash(old);
     let new = page.other_leader_within(10.0, old);
     page.click("[aria-controls=future]");
-    page.shows_within(
-        DECISION_SECONDS_MAX,
-        ".decision option:checked",
-        &format!("Node {new} wins"),
-    );
+    page.shows_within(DECISION_SECONDS_MAX, ".decision option:checked", &format!("Node {new} wins"));
 }
 
 /// Counts the Workers that start from now on. The recorder's has started before.

@@ -54,13 +54,7 @@ impl ServedCluster {
             .finish();
         assert!(configured.status.success(), "{configured:?}");
         let (page, address) = serve(ftq().args(["cluster", "--port", "0", "--dir"]).arg(&folder));
-        ServedCluster {
-            page,
-            nodes: Vec::new(),
-            folder,
-            host,
-            address,
-        }
+        ServedCluster { page, nodes: Vec::new(), folder, host, address }
     }
 
     /// Starts each node by itself, and then a page that has started none of them.
@@ -73,8 +67,7 @@ impl ServedCluster {
         servers.page.kill();
         servers.nodes = (1..=nodes).map(|id| servers.node(id)).collect();
         let mut page = ftq();
-        page.args(["page", "--token", "--listen", "127.0.0.1:0", "--config"])
-            .arg(servers.file());
+        page.args(["page", "--token", "--listen", "127.0.0.1:0", "--config"]).arg(servers.file());
         (servers.page, servers.address) = serve(&mut page);
         servers
     }
@@ -102,10 +95,7 @@ impl ServedCluster {
         let lock = File::open(self.folder.join(format!("node-{id}/lock"))).expect("it has run");
         eventually(20.0, "its process before has ended", || lock.try_lock().ok());
         drop(lock);
-        ftq()
-            .args(["node", "--id", &id.to_string(), "--config"])
-            .arg(self.file())
-            .start()
+        ftq().args(["node", "--id", &id.to_string(), "--config"]).arg(self.file()).start()
     }
 }
 
@@ -158,9 +148,7 @@ fn a_click_kills_a_process_and_what_was_acknowledged_is_there(page: &Page) {
     let next = page.other_leader_within(30.0, leader);
     page.value_of(&format!("push {qid} 6"));
     page.restart(leader);
-    wait_until(30.0, "it follows", || {
-        page.status().node(leader).commit_index == page.status().node(next).commit_index
-    });
+    wait_until(30.0, "it follows", || page.status().node(leader).commit_index == page.status().node(next).commit_index);
     is_judged_safe(page);
     // A page that opens later shows the same cluster, and starts no node by itself.
     page.crash(next);
@@ -206,10 +194,7 @@ fn the_past_of_processes_is_looked_at_and_branches(page: &Page) {
     };
     assert_eq!(can_be_wiped(), false, "the page cannot delete the files of a process");
     let hint = page.eval("return document.querySelector('[data-node=\"1\"]').title");
-    assert!(
-        hint.as_str().is_some_and(|hint| hint.starts_with("Click to crash it")),
-        "{hint}"
-    );
+    assert!(hint.as_str().is_some_and(|hint| hint.starts_with("Click to crash it")), "{hint}");
     assert!(!hint.to_string().contains("Worker"), "it is a process: {hint}");
     page.eval(&format!("await ftqueue.look({})", before.now_ms));
     let past = eventually(20.0, "the instant", || {
@@ -223,11 +208,7 @@ fn the_past_of_processes_is_looked_at_and_branches(page: &Page) {
     page.click("[aria-label^='Node 1,']");
     page.branch_within(20.0);
     page.eval("await ftqueue.look()");
-    assert_eq!(
-        page.value_of(&format!("qsize {qid}")),
-        2,
-        "the processes are not affected"
-    );
+    assert_eq!(page.value_of(&format!("qsize {qid}")), 2, "the processes are not affected");
     back_to_live(page);
 }
 
@@ -247,9 +228,7 @@ fn nodes_that_others_have_started_are_shown_and_crashed(page: &Page) {
     page.value_of(&format!("push {qid} 2"));
     // The page finds it by itself.
     servers.nodes[place] = servers.node(leader);
-    wait_until(30.0, "it follows", || {
-        page.status().node(leader).commit_index == page.status().node(next).commit_index
-    });
+    wait_until(30.0, "it follows", || page.status().node(leader).commit_index == page.status().node(next).commit_index);
     is_judged_safe(page);
     assert_eq!(page.pop_all(qid), [1, 2]);
 }
@@ -307,8 +286,7 @@ fn settings_from_another_site_wait_for_a_click() {
         ));
         let shows = |condition: &str| {
             wait_until(20.0, condition, || {
-                page.try_eval(&format!("return {condition}"))
-                    .is_ok_and(|holds| holds == true)
+                page.try_eval(&format!("return {condition}")).is_ok_and(|holds| holds == true)
             });
         };
         shows("document.querySelector('#apply') !== null && !window.ftqueue");

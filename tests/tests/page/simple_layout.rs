@@ -6,15 +6,8 @@ use tests::{Page, as_first_visitor, drive, eventually, wait_until};
 use crate::geometry::{go_to_sentence, open_lesson, sentences};
 use crate::learning::{says, says_in_passing};
 
-const SIZES: [(u32, u32); 7] = [
-    (1920, 1080),
-    (1440, 900),
-    (1366, 650),
-    (1024, 768),
-    (844, 340),
-    (380, 800),
-    (360, 640),
-];
+const SIZES: [(u32, u32); 7] =
+    [(1920, 1080), (1440, 900), (1366, 650), (1024, 768), (844, 340), (380, 800), (360, 640)];
 
 /// Defines `texts`: each visible text with its element and its lines, and `controls`.
 const VISIBLE: &str = "
@@ -38,9 +31,7 @@ fn layout(page: &Page) -> Value {
 
 /// Waits until the first screen is whole.
 pub(crate) fn first_screen(page: &Page) {
-    wait_until(20.0, "the first election in the story", || {
-        !page.text(".story-log").is_empty()
-    });
+    wait_until(20.0, "the first election in the story", || !page.text(".story-log").is_empty());
 }
 
 /// Returns the texts that are smaller than 14 pixels or, in the sentence, 20, stand outside of their panel, or touch a text or a node.
@@ -120,15 +111,11 @@ fn the_first_screen_is_calm_and_the_workbench_is_one_click_away() {
 
             // A link and a single panel show the workbench, but do not change the choice.
             page.eval("document.querySelector('[data-do=\"make link\"]').click()");
-            let link = eventually(20.0, "a link", || {
-                page.eval("return location.hash || null").as_str().map(str::to_owned)
-            });
-            for (query, expected) in [
-                ("?embed=logs", EVERYTHING),
-                (&link, EVERYTHING),
-                ("?nodes=3#open=saved-run", ""),
-                ("?nodes=1", ""),
-            ] {
+            let link =
+                eventually(20.0, "a link", || page.eval("return location.hash || null").as_str().map(str::to_owned));
+            for (query, expected) in
+                [("?embed=logs", EVERYTHING), (&link, EVERYTHING), ("?nodes=3#open=saved-run", ""), ("?nodes=1", "")]
+            {
                 page.go(query);
                 assert_eq!(layout(page), expected, "{query}");
             }
@@ -155,11 +142,7 @@ fn each_panel_unfolds_by_itself_and_a_long_log_can_be_read_to_its_beginning() {
             says(page, ".log-rows", "create 7");
             page.click(".log-slider button");
             says(page, ".log-rows .entries", "120");
-            says(
-                page,
-                ".log-rows .log-row:not(.leads) .progress",
-                &(page.status().commit_index + 1).to_string(),
-            );
+            says(page, ".log-rows .log-row:not(.leads) .progress", &(page.status().commit_index + 1).to_string());
 
             page.click(".queue-box .more");
             says(page, ".queues", "110");
@@ -183,65 +166,51 @@ fn nothing_is_small_cut_or_in_the_way_at_any_size() {
     for (nodes, language) in [(1, "de"), (5, "en"), (5, "de"), (6, "de"), (9, "de"), (15, "en")] {
         // Long timers keep fifteen nodes calm on a busy machine.
         let timers = "election_min=600&election_max=900&heartbeat=200";
-        drive(
-            &format!("?view=simple&nodes={nodes}&lang={language}&{timers}"),
-            |page| {
-                // The first two nodes are next to the headline and to each other's texts.
-                if page.leader_within(20.0) != 1 {
-                    page.eval("await ftqueue.makeLeader(1)");
-                }
-                for command in [
-                    "create_queue 7",
-                    "push 1 42 7 19",
-                    "push 1 -9223372036854775808",
-                    "push 1 5",
-                    "push 1 23",
-                ] {
-                    page.value_of(command);
-                }
-                if nodes > 1 {
-                    page.crash(2);
-                }
-                first_screen(page);
-                says(page, ".queue-items", "23");
-                page.find(if nodes > 1 { ".node.crashed" } else { ".node.leader" });
-                for (width, height) in SIZES {
-                    page.resize(width, height);
-                    let what = format!("{nodes} nodes, {language}, {width} px");
-                    // The table folds and *You* move in the page's next frames, which can come after a pause.
-                    let ring = "document.querySelector('.ring-stage canvas')";
-                    let is_drawn =
-                        format!("return Math.abs({ring}.width - {ring}.clientWidth * devicePixelRatio) <= 2");
-                    wait_until(10.0, &what, || page.eval(&is_drawn) == true);
-                    let fits = "return [...document.querySelectorAll('.side [data-copy] .entries')].every((it) => it.scrollWidth <= it.clientWidth)";
-                    wait_until(10.0, &what, || page.eval(fits) == true);
-                    assert_eq!(flaws(page), [""; 0], "{what}");
-                    let out_of_view = page.eval(
+        drive(&format!("?view=simple&nodes={nodes}&lang={language}&{timers}"), |page| {
+            // The first two nodes are next to the headline and to each other's texts.
+            if page.leader_within(20.0) != 1 {
+                page.eval("await ftqueue.makeLeader(1)");
+            }
+            for command in ["create_queue 7", "push 1 42 7 19", "push 1 -9223372036854775808", "push 1 5", "push 1 23"]
+            {
+                page.value_of(command);
+            }
+            if nodes > 1 {
+                page.crash(2);
+            }
+            first_screen(page);
+            says(page, ".queue-items", "23");
+            page.find(if nodes > 1 { ".node.crashed" } else { ".node.leader" });
+            for (width, height) in SIZES {
+                page.resize(width, height);
+                let what = format!("{nodes} nodes, {language}, {width} px");
+                // The table folds and *You* move in the page's next frames, which can come after a pause.
+                let ring = "document.querySelector('.ring-stage canvas')";
+                let is_drawn = format!("return Math.abs({ring}.width - {ring}.clientWidth * devicePixelRatio) <= 2");
+                wait_until(10.0, &what, || page.eval(&is_drawn) == true);
+                let fits = "return [...document.querySelectorAll('.side [data-copy] .entries')].every((it) => it.scrollWidth <= it.clientWidth)";
+                wait_until(10.0, &what, || page.eval(fits) == true);
+                assert_eq!(flaws(page), [""; 0], "{what}");
+                let out_of_view = page.eval(
                         "scrollTo(0, 0);
                          const all = [...document.querySelectorAll('.node, .sentence, [data-do=push]')];
                          return all.filter((it) => { const box = it.getBoundingClientRect(); return !box.width || box.bottom > innerHeight; }).length;",
                     );
-                    assert_eq!(out_of_view, 0, "{what}");
-                    assert_eq!(
-                        page.eval("return document.querySelectorAll('.side [data-copy]').length"),
-                        nodes
-                    );
-                    let top =
-                        |name: &str| page.eval(&format!("return document.querySelector('.top > .{name}').offsetTop"));
-                    assert_eq!(top("layout-button"), top("learn"), "the top line wraps: {what}");
-                }
-            },
-        );
+                assert_eq!(out_of_view, 0, "{what}");
+                assert_eq!(page.eval("return document.querySelectorAll('.side [data-copy]').length"), nodes);
+                let top = |name: &str| page.eval(&format!("return document.querySelector('.top > .{name}').offsetTop"));
+                assert_eq!(top("layout-button"), top("learn"), "the top line wraps: {what}");
+            }
+        });
     }
 }
 
 #[test]
 fn a_step_ends_with_the_sentence_of_its_instant() {
     drive("?nodes=1", |page| {
-        for (lesson, sentence) in [
-            ("five-copies", "42 joins the queue"),
-            ("when-the-leader-fails", "42 joins the queue"),
-        ] {
+        for (lesson, sentence) in
+            [("five-copies", "42 joins the queue"), ("when-the-leader-fails", "42 joins the queue")]
+        {
             open_lesson(page, &format!("view=simple&learn={lesson}"));
             go_to_sentence(page, sentences(page).len() - 1);
             says(page, ".sentence", sentence);
@@ -366,10 +335,7 @@ fn a_lesson_is_told_on_the_stage_and_nothing_jumps_between_its_steps() {
         page.click("[data-do=pace] [value=on]");
         page.click("[data-do=slow-pause]");
         page.find("[data-do=slow-skip]:not([hidden])");
-        assert_eq!(
-            page.eval("return document.querySelector('.lesson .caption').checkVisibility()"),
-            false
-        );
+        assert_eq!(page.eval("return document.querySelector('.lesson .caption').checkVisibility()"), false);
         walk.press("Show the text");
         walk.press("Next");
         says(page, ".lesson-body", "Which node");

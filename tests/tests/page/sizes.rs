@@ -166,12 +166,7 @@ fn ten_times_the_time() {
             page.click(".speed-value");
             let kept = page.eval("return (await ftqueue.timings()).kept");
             println!("after {seconds} s, the recorder has {kept}");
-            measure(
-                page,
-                "time",
-                size,
-                kept["from_us"].as_u64().map(|from| from + 1_000_000),
-            );
+            measure(page, "time", size, kept["from_us"].as_u64().map(|from| from + 1_000_000));
         }
     });
 }

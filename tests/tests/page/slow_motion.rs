@@ -30,11 +30,7 @@ pub(crate) fn story_of(page: &Page, heading: &str) -> String {
              return [...episode.querySelectorAll('li span')].map((it) => it.textContent);"
         ));
         let sentences: Vec<String> = serde_json::from_value(told).ok()?;
-        let further_wins = sentences
-            .iter()
-            .filter(|it| it.contains("becomes leader"))
-            .skip(1)
-            .count();
+        let further_wins = sentences.iter().filter(|it| it.contains("becomes leader")).skip(1).count();
         let is_surprise = |it: &&String| {
             [
                 "the votes may split",
@@ -50,19 +46,15 @@ pub(crate) fn story_of(page: &Page, heading: &str) -> String {
             .iter()
             .any(|words| it.contains(words))
         };
-        assert!(
-            sentences.len() <= 6 + sentences.iter().filter(is_surprise).count() + further_wins,
-            "{sentences:?}"
-        );
+        assert!(sentences.len() <= 6 + sentences.iter().filter(is_surprise).count() + further_wins, "{sentences:?}");
         (!sentences.is_empty()).then(|| sentences.join(" "))
     })
 }
 
 /// Returns the numbers of the nodes with this role.
 pub(crate) fn nodes(page: &Page, role: &str) -> Vec<u8> {
-    let found = page.eval(&format!(
-        "return [...document.querySelectorAll('.node.{role}')].map((it) => +it.dataset.node)"
-    ));
+    let found =
+        page.eval(&format!("return [...document.querySelectorAll('.node.{role}')].map((it) => +it.dataset.node)"));
     serde_json::from_value(found).unwrap()
 }
 
@@ -76,9 +68,7 @@ pub(crate) fn has_items(page: &Page, id: u8, items: &str) {
     let script = format!(
         "return [...document.querySelectorAll('[data-copy=\"{id}\"] .own-queue i')].map((it) => it.textContent).join(' ')"
     );
-    wait_until(SECONDS_MAX, &format!("{items} on node {id}"), || {
-        page.eval(&script) == items
-    });
+    wait_until(SECONDS_MAX, &format!("{items} on node {id}"), || page.eval(&script) == items);
 }
 
 /// Collects the words that the ring draws from now on, in `window.words`.
@@ -129,10 +119,7 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
         let texts: Vec<&str> = said.iter().map(|[text, ..]| text.as_str()).collect();
         assert!(texts.join(" ").contains(&story), "{texts:?}");
         let [_, name, ring, log] = said.iter().find(|[text, ..]| text.contains(&won)).unwrap();
-        assert_eq!(
-            [name, ring, log],
-            [&format!("Node {second}"), &second.to_string(), &second.to_string()]
-        );
+        assert_eq!([name, ring, log], [&format!("Node {second}"), &second.to_string(), &second.to_string()]);
         set_pace(page, "quick");
     }
 
@@ -165,12 +152,7 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
     press(".node.leader");
     press("[data-do=slow-pause]");
     let story = story_of(page, "You crashed the leader");
-    let endings = [
-        "Your client resent 17",
-        "already had 17",
-        "lacked 17",
-        "“push 17” is done",
-    ];
+    let endings = ["Your client resent 17", "already had 17", "lacked 17", "“push 17” is done"];
     assert!(
         endings.iter().any(|ending| story.contains(ending))
             && story.contains("Nothing is lost: 42 and 17 are on three nodes"),
@@ -185,9 +167,8 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
 
     let crashed = nodes(page, "crashed");
     press(".node.follower");
-    let third = eventually(10.0, "a third crash", || {
-        nodes(page, "crashed").into_iter().find(|id| !crashed.contains(id))
-    });
+    let third =
+        eventually(10.0, "a third crash", || nodes(page, "crashed").into_iter().find(|id| !crashed.contains(id)));
     assert!(story_of(page, &format!("Node {third}")).contains("no majority"));
     says(page, ".headline", "No majority");
 
@@ -199,9 +180,7 @@ fn first_visit(page: &Page, reads: bool, press: &dyn Fn(&str)) {
 
 #[test]
 fn a_first_visit_by_mouse() {
-    drive_patiently(&Site::built(), SIMPLE, |page| {
-        first_visit(page, true, &|selector| page.click(selector))
-    });
+    drive_patiently(&Site::built(), SIMPLE, |page| first_visit(page, true, &|selector| page.click(selector)));
 }
 
 #[test]
@@ -255,9 +234,7 @@ fn slow_motion_gives_way_to_people_and_scripts() {
         };
         let ends = |what: &str| wait_until(10.0, what, || !is_slow(page));
         has_items(page, 1, "");
-        wait_until(10.0, "the queue", || {
-            page.eval("return document.querySelector('[data-do=pop]').disabled") == false
-        });
+        wait_until(10.0, "the queue", || page.eval("return document.querySelector('[data-do=pop]').disabled") == false);
 
         push_and_pause();
         page.click("[data-do=slow-skip]");
@@ -286,9 +263,7 @@ fn slow_motion_gives_way_to_people_and_scripts() {
         };
         stays_fast(page);
         page.reload();
-        wait_until(10.0, "the queue", || {
-            page.eval("return document.querySelector('[data-do=pop]').disabled") == false
-        });
+        wait_until(10.0, "the queue", || page.eval("return document.querySelector('[data-do=pop]').disabled") == false);
         stays_fast(page);
         set_pace(page, "on");
         page.go("?view=simple&speed=1");
@@ -326,9 +301,7 @@ fn reduced_motion_gets_a_still_for_each_wave_of_messages_also_in_a_replay() {
             page.click("[data-do=slow-skip]");
             story_of(page, "42");
         };
-        wait_until(10.0, "the queue", || {
-            page.eval("return document.querySelector('[data-do=pop]').disabled") == false
-        });
+        wait_until(10.0, "the queue", || page.eval("return document.querySelector('[data-do=pop]').disabled") == false);
         collect_words(page);
         // The page stands still right after the click, as on a busy machine.
         page.eval(
@@ -355,11 +328,7 @@ fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
         wait_until(SECONDS_MAX, "the end of the replay", || !is_slow(page));
         assert!(!has_drawn(page, "pre-vote?") && !has_drawn(page, "would vote"));
         for word in ["vote for me?", "yes"] {
-            assert!(
-                has_drawn(page, word),
-                "{word} is not among {}",
-                page.eval("return [...words]")
-            );
+            assert!(has_drawn(page, word), "{word} is not among {}", page.eval("return [...words]"));
         }
         assert!(page.eval("return await ftqueue.past()").is_null());
 
@@ -377,9 +346,7 @@ fn a_click_on_an_episode_replays_it_and_returns_to_the_present() {
         );
         page.find(&format!("{}:not(.crashed)", node(follower)));
         page.click(&node(follower));
-        wait_until(10.0, "the present", || {
-            page.eval("return await ftqueue.past()").is_null()
-        });
+        wait_until(10.0, "the present", || page.eval("return await ftqueue.past()").is_null());
         assert_eq!(page.status().node(follower).role, "crashed");
         page.choose(follower, "Add node");
         story_of(page, "You added Node 6");
@@ -424,9 +391,7 @@ fn a_reader_pauses_turns_by_sentence_and_goes_on_after_a_replay() {
 
         // A replay of the open episode ends at the present, which is still paused and slow.
         set_pace(page, "quick");
-        says_in_passing(page, ".pace-state", "A replay", || {
-            page.click_text(".episode-titles button", "push 42")
-        });
+        says_in_passing(page, ".pace-state", "A replay", || page.click_text(".episode-titles button", "push 42"));
         stands();
         assert!(is_slow(page));
         page.click("[data-do=slow-pause]");
@@ -493,9 +458,7 @@ fn the_items_of_the_last_visit_are_named_and_a_person_starts_over() {
         page.eval("window.isOld = true");
         page.click("#start-over-dialog .danger");
         eventually(20.0, "the new page", || {
-            page.try_eval("return !window.isOld && !!window.ftqueue")
-                .ok()
-                .filter(|is_new| *is_new == true)
+            page.try_eval("return !window.isOld && !!window.ftqueue").ok().filter(|is_new| *is_new == true)
         });
         page.leader_within(20.0);
         assert_eq!(page.value_of("create_queue 7"), 1);

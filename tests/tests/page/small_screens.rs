@@ -18,10 +18,7 @@ fn the_page_is_usable_in_low_and_narrow_windows() {
 fn usable_at_380_pixels(page: &Page) {
     page.resize(380, 800);
     page.leader_within(5.0);
-    assert_eq!(
-        page.eval("return document.documentElement.scrollWidth - document.documentElement.clientWidth"),
-        0
-    );
+    assert_eq!(page.eval("return document.documentElement.scrollWidth - document.documentElement.clientWidth"), 0);
     page.click("[data-node=\"2\"]");
     wait_until(2.0, "a node can be clicked", || page.status().node(2).role == "crashed");
     page.type_into("[aria-label=Command]", "create_queue 7\u{e007}");

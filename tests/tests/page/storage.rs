@@ -69,11 +69,7 @@ fn restart_all(page: &Page) {
     assert_eq!(page.value_of(&format!("pop {second}")), 5);
     assert_eq!(page.value_of(&format!("pop {first}")), -20);
     let greatest = page.submit(&format!("pop {first}"));
-    assert_eq!(
-        greatest.value,
-        serde_json::json!(i64::MAX.to_string()),
-        "a number that JavaScript would round is text"
-    );
+    assert_eq!(greatest.value, serde_json::json!(i64::MAX.to_string()), "a number that JavaScript would round is text");
     assert_eq!(page.value_of(&format!("qsize {first}")), 0);
 }
 
@@ -105,9 +101,7 @@ fn who_lags_too_far_gets_a_snapshot() {
         let dropped = page.status().up().map(|node| node.snapshot_index).min().unwrap();
         assert!(dropped > 20, "the others have dropped {dropped} entries");
         page.restart(away);
-        wait_until(10.0, "it has the snapshot", || {
-            page.status().node(away).snapshot_index >= dropped
-        });
+        wait_until(10.0, "it has the snapshot", || page.status().node(away).snapshot_index >= dropped);
         // Everything is on the disks, too.
         page.reload();
         page.leader_within(10.0);
@@ -169,21 +163,13 @@ fn a_damaged_log_is_refused_with_the_place_and_can_be_wiped(page: &Page, qid: i6
            }}
          }}"
     ));
-    let why = page
-        .try_eval(&format!("await ftqueue.restart({follower})"))
-        .unwrap_err();
-    assert!(
-        why.contains("byte") && why.contains("record"),
-        "the message says what is damaged, and where: {why}"
-    );
+    let why = page.try_eval(&format!("await ftqueue.restart({follower})")).unwrap_err();
+    assert!(why.contains("byte") && why.contains("record"), "the message says what is damaged, and where: {why}");
     let status = page.status();
     assert_eq!(status.node(follower).role, "crashed");
     assert_eq!(status.node(follower).error.as_deref(), Some(why.as_str()));
     let notice = page.text(".notices");
-    assert!(
-        notice.contains("until its disk is wiped"),
-        "the notice says what helps: {notice}"
-    );
+    assert!(notice.contains("until its disk is wiped"), "the notice says what helps: {notice}");
     page.value_of(&format!("push {qid} 20"));
 
     page.choose(follower, "Wipe disk…");
@@ -288,19 +274,13 @@ fn a_flush_that_fails_stops_one_node_until_it_is_restarted(page: &Page, qid: i64
             let node = status.node(id);
             (node.role == "crashed").then(|| node.error.clone().unwrap_or_default())
         });
-        assert!(
-            why.contains("disk failed") && why.contains("refused by a test"),
-            "why: {why}"
-        );
+        assert!(why.contains("disk failed") && why.contains("refused by a test"), "why: {why}");
         let notice = page.text(".notices");
         assert!(
             notice.contains(&format!("Node {id} failed: {why}")),
             "the notice names the node and the reason: {notice}"
         );
-        assert!(
-            notice.contains("start it again"),
-            "the notice says what helps: {notice}"
-        );
+        assert!(notice.contains("start it again"), "the notice says what helps: {notice}");
         let status = page.status();
         let others = status.nodes.iter().filter(|node| node.id != id);
         for other in others {
@@ -341,11 +321,7 @@ fn a_flush_that_fails_stops_one_node_until_it_is_restarted(page: &Page, qid: i64
     page.leader_within(10.0);
     let pushed = push(5);
     assert_eq!(page.value_of("get_qid 7"), qid);
-    assert_eq!(
-        page.pop_all(qid),
-        (0..pushed).collect::<Vec<_>>(),
-        "every one, in order, once"
-    );
+    assert_eq!(page.pop_all(qid), (0..pushed).collect::<Vec<_>>(), "every one, in order, once");
     is_judged_safe(page);
     page.restart(third);
     takes_part_again(third);

@@ -40,11 +40,7 @@ fn a_log_that_is_refused_late_is_in_memory_with_all_the_others_or_not_at_all() {
     let site = Site::with_worker_script("refusing", REFUSE_LATE);
     drive_site(&site, "?nodes=3", |page| {
         let refuses = |refuses: bool| {
-            page.eval(if refuses {
-                "await caches.open('refuse')"
-            } else {
-                "await caches.delete('refuse')"
-            });
+            page.eval(if refuses { "await caches.open('refuse')" } else { "await caches.delete('refuse')" });
         };
         page.leader_within(20.0);
         page.value_of("create_queue 7");
@@ -55,17 +51,11 @@ fn a_log_that_is_refused_late_is_in_memory_with_all_the_others_or_not_at_all() {
         refuses(true);
         page.crash(2);
         let why = page.try_eval("await ftqueue.restart(2)").unwrap_err();
-        assert!(
-            why.contains("a private window") && why.contains("would forget"),
-            "{why}"
-        );
+        assert!(why.contains("a private window") && why.contains("would forget"), "{why}");
         let status = page.status();
         assert_eq!((&status.storage[..], &status.node(2).role[..]), ("opfs", "crashed"));
         let notice = page.text(".notices");
-        assert!(
-            notice.contains("Node 2") && notice.contains("start it again"),
-            "{notice}"
-        );
+        assert!(notice.contains("Node 2") && notice.contains("start it again"), "{notice}");
         page.value_of("push 1 43");
 
         // Now no node gets its log. But logs exist, so no node starts without its own.
@@ -177,23 +167,12 @@ fn without_room_all_live_on_and_what_was_asked_is_done_when_there_is_some() {
             let notices = page.eval(
                 "return [...document.querySelectorAll('.notices > :not([hidden])')].map((notice) => notice.innerText)",
             );
-            assert_eq!(
-                notices.as_array().map(Vec::len),
-                Some(1),
-                "one notice for all nodes: {notices}"
-            );
+            assert_eq!(notices.as_array().map(Vec::len), Some(1), "one notice for all nodes: {notices}");
             let now = page.status();
             for (was, is) in status.nodes.iter().zip(&now.nodes) {
-                assert!(
-                    is.role != "crashed" && is.boot == was.boot && is.error.is_none(),
-                    "{is:?}"
-                );
+                assert!(is.role != "crashed" && is.boot == was.boot && is.error.is_none(), "{is:?}");
             }
-            assert_eq!(
-                (now.leader, now.term),
-                (status.leader, status.term),
-                "heartbeats continue"
-            );
+            assert_eq!((now.leader, now.term), (status.leader, status.term), "heartbeats continue");
             assert!(acknowledged() <= at_most, "nothing new is acknowledged");
         });
         quota("Infinity");
@@ -276,9 +255,7 @@ fn a_node_that_finds_no_room_waits_for_it_and_other_clusters_can_be_deleted() {
             page.eval("return document.querySelector('dialog[open]')").is_null()
         });
         assert!(
-            focus(page)
-                .as_str()
-                .is_some_and(|text| text.starts_with("Delete 1 cluster")),
+            focus(page).as_str().is_some_and(|text| text.starts_with("Delete 1 cluster")),
             "the focus returns: {}",
             focus(page)
         );
@@ -287,18 +264,14 @@ fn a_node_that_finds_no_room_waits_for_it_and_other_clusters_can_be_deleted() {
         assert_eq!(clusters(), serde_json::json!(["cluster-0-n3", "cluster-0-n4"]));
         page.press("\u{E007}");
         page.click_text("#delete-dialog[open] button", "Delete");
-        wait_until(10.0, "the other cluster is gone", || {
-            clusters() == serde_json::json!(["cluster-0-n3"])
-        });
+        wait_until(10.0, "the other cluster is gone", || clusters() == serde_json::json!(["cluster-0-n3"]));
         page.limit_storage(None);
         page.eval("await window.restarted");
         wait_until(20.0, "the node has caught up", || {
             let status = page.status();
             status.node(2).commit_index == status.commit_index
         });
-        wait_until(5.0, "the notice about disk space is gone", || {
-            !page.text(".notices").contains("No disk space")
-        });
+        wait_until(5.0, "the notice about disk space is gone", || !page.text(".notices").contains("No disk space"));
         assert_eq!(page.pop_all(1), [42, 43]);
     });
 }
@@ -335,9 +308,7 @@ fn site_data_that_is_cleared_while_the_cluster_runs_is_missed(page: &Page) {
         assert!(page.text(".notices").contains(&forgot), "{forgot}");
         is_not_blamed(page);
     }
-    wait_until(20.0, "all have files again", || {
-        !page.text(".notices").contains("cleared while the cluster ran")
-    });
+    wait_until(20.0, "all have files again", || !page.text(".notices").contains("cleared while the cluster ran"));
     // The new files survive a reload.
     page.reload();
     page.leader_within(20.0);

@@ -28,12 +28,8 @@ fn tab_goes_through_every_control_in_the_order_of_reading(page: &Page) {
     new_queue(page);
     // In the past, no control appears or disappears meanwhile.
     look(page, now_us(page) - 100_000);
-    wait_until(5.0, "the past", || {
-        page.text(".mode").contains("Past") && page.text(".verdicts").contains("safe")
-    });
-    let controls = page.eval(&format!(
-        "{CONTROLS} window.controls = controls; return controls.map(name);"
-    ));
+    wait_until(5.0, "the past", || page.text(".mode").contains("Past") && page.text(".verdicts").contains("safe"));
+    let controls = page.eval(&format!("{CONTROLS} window.controls = controls; return controls.map(name);"));
     let controls: Vec<String> = serde_json::from_value(controls).unwrap();
     page.eval("document.activeElement.blur()");
     let mut walked = Vec::new();
@@ -92,17 +88,12 @@ fn what_is_chosen_on_a_phone_can_be_acted_on_where_it_is_seen(page: &Page) {
     wait_until(5.0, "it is crashed", || page.status().node(2).role == "crashed");
     page.shows_within(5.0, "#inside", "Disk");
     let has_term = |half: &str| page.text(half).lines().any(|line| line == "currentTerm");
-    assert!(
-        has_term("#inside .durable") && !has_term("#inside .volatile"),
-        "a crash keeps the term"
-    );
+    assert!(has_term("#inside .durable") && !has_term("#inside .volatile"), "a crash keeps the term");
     page.click("[data-do=close-card]");
     page.shows_within(5.0, ".story", "You crashed");
     wait_until(5.0, "a suggestion", || {
         // The suggestion depends on whether that node has led.
-        let next = page
-            .eval("return document.querySelector('.of-tour').textContent")
-            .to_string();
+        let next = page.eval("return document.querySelector('.of-tour').textContent").to_string();
         next.contains("Start Node 2") || next.contains("What if Node 2 misses them?")
     });
 }

@@ -46,9 +46,7 @@ fn a_written_lesson_survives_a_reload_and_its_link_is_answered_elsewhere() {
              };",
         );
         page.click("[data-do=draft-link]");
-        hash = eventually(30.0, "the link", || {
-            page.eval("return window.copied ?? null").as_str().map(str::to_owned)
-        });
+        hash = eventually(30.0, "the link", || page.eval("return window.copied ?? null").as_str().map(str::to_owned));
     });
     drive(&hash, |page| {
         wait_for(page, ".lesson", "Who will be down?");
@@ -58,9 +56,7 @@ fn a_written_lesson_survives_a_reload_and_its_link_is_answered_elsewhere() {
         wait_for(page, ".lesson", "<b>{one}</b>");
         wait_for(page, ".lesson", "step: two");
         page.click(".lesson .close");
-        wait_until(30.0, "an address without the lesson", || {
-            page.eval("return location.hash") == ""
-        });
+        wait_until(30.0, "an address without the lesson", || page.eval("return location.hash") == "");
     });
 }
 

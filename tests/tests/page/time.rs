@@ -70,9 +70,7 @@ pub(crate) fn now_us(page: &Page) -> u64 {
 pub(crate) fn leader_of(shown: &Value) -> Option<u64> {
     let nodes = shown["nodes"].as_array()?;
     let leads = nodes.iter().filter(|node| node["role"] == "leader");
-    leads
-        .max_by_key(|node| node["term"].as_u64())
-        .and_then(|node| node["id"].as_u64())
+    leads.max_by_key(|node| node["term"].as_u64()).and_then(|node| node["id"].as_u64())
 }
 
 /// Opens a file through the field that the button opens.
@@ -98,9 +96,7 @@ fn any_instant_is_made_again() {
         while turns < TURNS_MIN || now_us(page) < 120_000_000 {
             turns += 1;
             let turn = (turns % 60) as u8;
-            page.eval(&format!(
-                "for (let item = 0; item < 15; item++) ftqueue.submit('push {qid} ' + item);"
-            ));
+            page.eval(&format!("for (let item = 0; item < 15; item++) ftqueue.submit('push {qid} ' + item);"));
             let id = turn % 5 + 1;
             match turn % 6 {
                 2 => page.crash(id),
@@ -114,11 +110,7 @@ fn any_instant_is_made_again() {
                  return (await Promise.all(up.map(ask))).flat();",
             );
             for states in reported.as_array().unwrap() {
-                assert_eq!(
-                    states["said"], states["again"],
-                    "node {} after {} steps",
-                    states["id"], states["steps"]
-                );
+                assert_eq!(states["said"], states["again"], "node {} after {} steps", states["id"], states["steps"]);
                 compared += 1;
             }
         }
@@ -194,23 +186,15 @@ struct Decided {
 fn shown_by(recorder: &mut Recorder, at: Instant) -> Shown {
     recorder.receive(ToRecorder::Do(Request::LookAt(Some(at))));
     recorder.frame(1.0);
-    let shown = recorder
-        .recording
-        .take_out()
-        .into_iter()
-        .rev()
-        .find_map(|said| match said {
-            FromRecorder::Shown(shown) => shown,
-            _ => None,
-        });
+    let shown = recorder.recording.take_out().into_iter().rev().find_map(|said| match said {
+        FromRecorder::Shown(shown) => shown,
+        _ => None,
+    });
     *shown.expect("an instant is shown")
 }
 
 fn leads(shown: &Shown) -> Option<NodeId> {
-    let nodes = shown
-        .nodes
-        .iter()
-        .filter_map(|node| Some((node.id, node.status.as_ref()?)));
+    let nodes = shown.nodes.iter().filter_map(|node| Some((node.id, node.status.as_ref()?)));
     let leaders = nodes.filter(|(_, status)| status.role == Role::Leader);
     leaders.max_by_key(|(_, status)| status.term).map(|(id, _)| id)
 }
@@ -242,11 +226,7 @@ fn decided_in(scenario: &Scenario) -> Option<Decided> {
     let stands = (CRASH.0..end.0).step_by(2_000).map(Instant).find(|at| {
         let shown = shown_by(&mut recorder, *at);
         let role = |node: &ShownNode| node.status.as_ref().map(|status| (node.id, status.role));
-        shown
-            .nodes
-            .iter()
-            .filter_map(role)
-            .any(|it| it == (winner, Role::Candidate))
+        shown.nodes.iter().filter_map(role).any(|it| it == (winner, Role::Candidate))
     })?;
     let mut tried = Vec::new();
     for asked in (stands.0..stands.0 + 30_000).step_by(2_000).map(Instant) {
@@ -257,10 +237,7 @@ fn decided_in(scenario: &Scenario) -> Option<Decided> {
         };
         for (to, arriving) in shown.nodes.iter().flat_map(at_the_door) {
             let (summary, message) = (arriving.summary, arriving.message);
-            let is_of_vote = matches!(
-                summary,
-                MessageSummary::RequestVote { .. } | MessageSummary::Vote { .. }
-            );
+            let is_of_vote = matches!(summary, MessageSummary::RequestVote { .. } | MessageSummary::Vote { .. });
             if !is_of_vote || tried.contains(&message) {
                 continue;
             }
@@ -271,16 +248,7 @@ fn decided_in(scenario: &Scenario) -> Option<Decided> {
             recorder.receive(ToRecorder::Act(UserAction::AlterMessage { to, message, action }));
             let end = shown_by(&mut recorder, asked).end;
             if leads(&shown_by(&mut recorder, end)).is_some_and(|other| other != winner && other != leader) {
-                return Some(Decided {
-                    file,
-                    crash: CRASH,
-                    leader,
-                    winner,
-                    stands,
-                    asked,
-                    to,
-                    message,
-                });
+                return Some(Decided { file, crash: CRASH, leader, winner, stands, asked, to, message });
             }
         }
     }
@@ -323,17 +291,10 @@ fn an_election_goes_otherwise_with_one_message_dropped(page: &Page, decided: &De
     let nodes = shown["nodes"].as_array().unwrap();
     assert!(nodes.iter().any(|node| node["role"] == "candidate"), "{shown}");
     let shown = look(page, decided.stands.0);
-    assert_eq!(
-        shown["nodes"][usize::from(winner.0) - 1]["role"],
-        "candidate",
-        "{shown}"
-    );
+    assert_eq!(shown["nodes"][usize::from(winner.0) - 1]["role"], "candidate", "{shown}");
     let kept = look(page, asked.0)["hash"].clone();
     let (to, message) = (decided.to.0, decided.message);
-    presses(
-        page,
-        &format!("grab {to} {} {} {}", message.from.0, message.boot, message.number),
-    );
+    presses(page, &format!("grab {to} {} {} {}", message.from.0, message.boot, message.number));
     presses(page, "operate drop");
     let branch = run_is(run);
     let end_us = past(page)["end_us"].as_u64().unwrap();
@@ -347,9 +308,8 @@ fn an_election_goes_otherwise_with_one_message_dropped(page: &Page, decided: &De
     look(page, end_us);
     // Compares both runs.
     presses(page, &format!("compare {run}"));
-    let table = eventually(5.0, "the comparison", || {
-        Some(page.text(".comparison")).filter(|text| text.contains("role"))
-    });
+    let table =
+        eventually(5.0, "the comparison", || Some(page.text(".comparison")).filter(|text| text.contains("role")));
     assert!(table.contains("leader"), "{table}");
     says(page, "name", "One vote lost");
     page.shows_within(5.0, ".runs", "One vote lost");
@@ -368,9 +328,7 @@ pub(crate) fn makes_link(page: &Page) -> String {
 
 /// Waits until the page shows the instant of the link that it was opened with.
 pub(crate) fn shows_instant_of(page: &Page, shown: &Value) -> Value {
-    eventually(20.0, "the instant of the link", || {
-        Some(past(page)).filter(|past| past["at_us"] == shown["at_us"])
-    })
+    eventually(20.0, "the instant of the link", || Some(past(page)).filter(|past| past["at_us"] == shown["at_us"]))
 }
 
 /// A run that `ftq fuzz` saved opens at its violation.
@@ -380,9 +338,7 @@ fn a_kept_run_opens_on_its_failure(page: &Page) {
     opens(page, "failure.ftq", &bytes);
     let shown = page.branch_within(30.0);
     assert_eq!(shown["at_us"], violation.at.0);
-    let verdict = eventually(5.0, "the verdict", || {
-        Some(page.text(".verdict.bad")).filter(|text| !text.is_empty())
-    });
+    let verdict = eventually(5.0, "the verdict", || Some(page.text(".verdict.bad")).filter(|text| !text.is_empty()));
     assert!(verdict.contains(violation.guarantee.name()), "{verdict}");
     crate::fitting::is_whole(page, ".verdict.bad");
     // A person can return from there to the live run.
@@ -413,11 +369,7 @@ pub(crate) fn the_workers_go_on_from_the_past(page: &Page) {
     presses(page, "go-live now");
     wait_until(10.0, "the present", || past(page).is_null());
     let leader = page.leader_within(5.0);
-    assert_eq!(
-        Some(u64::from(leader)),
-        leader_of(&shown),
-        "the leader continues in its term"
-    );
+    assert_eq!(Some(u64::from(leader)), leader_of(&shown), "the leader continues in its term");
     assert_eq!(page.value_of("qsize 1"), 1, "later pushes are undone");
     assert_eq!(page.value_of("pop 1"), 42);
     for node in 1..=3 {
@@ -438,11 +390,7 @@ pub(crate) fn the_workers_go_on_from_the_past(page: &Page) {
 pub(crate) fn the_timeline_is_a_slider(page: &Page, led_us: u64) {
     page.recorder_within(10.0);
     let slider = "[role=slider][aria-label=Timeline]";
-    let value = |name: &str| {
-        page.eval(&format!(
-            "return document.querySelector('{slider}').getAttribute('{name}')"
-        ))
-    };
+    let value = |name: &str| page.eval(&format!("return document.querySelector('{slider}').getAttribute('{name}')"));
     let drag = |from: f64, to: f64| {
         page.eval(&format!(
             "const canvas = document.querySelector('.timeline-view canvas');
@@ -483,9 +431,7 @@ pub(crate) fn the_timeline_is_a_slider(page: &Page, led_us: u64) {
     page.press("n");
     page.shows_within(5.0, "#inside", &elected);
     page.eval("const axis = document.querySelector('[data-say=axis]'); axis.value = 'warped'; axis.dispatchEvent(new Event('change', { bubbles: true }));");
-    wait_until(5.0, "warped time", || {
-        page.eval("return document.querySelector('[data-say=axis]').value") == "warped"
-    });
+    wait_until(5.0, "warped time", || page.eval("return document.querySelector('[data-say=axis]').value") == "warped");
     page.eval(&format!("document.querySelector('{slider}').focus()"));
     page.press("\u{e010}"); // End
     wait_until(5.0, "the present", || past(page).is_null());

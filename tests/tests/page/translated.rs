@@ -56,9 +56,7 @@ fn a_translated_page_goes_on_telling_what_is() {
         page.eval("await ftqueue.look((await ftqueue.status()).now_ms - 200)");
         wait_until(10.0, "the past", || !page.eval("return await ftqueue.past()").is_null());
         page.eval("document.querySelector('[data-node]').click()");
-        wait_until(10.0, "a branch", || {
-            page.eval("return (await ftqueue.past()).run").as_u64() > Some(0)
-        });
+        wait_until(10.0, "a branch", || page.eval("return (await ftqueue.past()).run").as_u64() > Some(0));
         page.eval("await ftqueue.look()");
         page.crash(next);
         page.other_leader_within(10.0, next);

@@ -80,9 +80,7 @@ fn an_entry_is_overwritten_in_its_run_and_workers_start_from_the_logs() {
         says(page, ".seat:has([data-node='5']) .node-name", "S5");
         says(page, ".log-table[data-terms] [data-copy='5']", "S5");
         page.click("[data-do=slow-skip]");
-        let last = eventually(60.0, "the end of the play", || {
-            Some(past(page)).filter(|shown| shown["at_us"] == end)
-        });
+        let last = eventually(60.0, "the end of the play", || Some(past(page)).filter(|shown| shown["at_us"] == end));
         assert_eq!(last["leader"], 5);
         says(page, ".story-log", "becomes leader");
         page.click("[data-do=layout]");

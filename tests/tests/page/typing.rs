@@ -20,9 +20,7 @@ fn typed(page: &Page) -> String {
 }
 
 fn value_of(page: &Page, name: &str) -> String {
-    let value = page.eval(&format!(
-        "return document.querySelector('input[aria-label={name:?}]').value"
-    ));
+    let value = page.eval(&format!("return document.querySelector('input[aria-label={name:?}]').value"));
     value.as_str().unwrap_or_default().to_owned()
 }
 
@@ -87,11 +85,7 @@ fn a_number_that_is_refused_is_named_with_its_range(page: &Page) {
             "Shortest election timeout",
             "2 is not possible: Shortest election timeout must be a whole number from 10 to 60000 ms. It stays 150.",
         ),
-        (
-            "150",
-            "Loss",
-            "150 is not possible: Loss must be a number from 0 to 100 %. It stays 0.",
-        ),
+        ("150", "Loss", "150 is not possible: Loss must be a number from 0 to 100 %. It stays 0."),
         (
             "0",
             "Snapshot after",
@@ -101,10 +95,7 @@ fn a_number_that_is_refused_is_named_with_its_range(page: &Page) {
         let held = value_of(page, name);
         enter_field(page, name);
         page.press(format!("{typed}{ENTER}"));
-        assert_eq!(
-            eventually(2.0, "a reason", || Some(refused()).filter(|said| !said.is_empty())),
-            why
-        );
+        assert_eq!(eventually(2.0, "a reason", || Some(refused()).filter(|said| !said.is_empty())), why);
         page.press(TAB.to_string());
         assert_eq!(value_of(page, name), held, "the field shows the current value");
         enter_field(page, name);
@@ -148,9 +139,7 @@ fn the_command_line_and_the_speed_are_left_to_who_is_in_them(page: &Page) {
 
 /// `state::settings` tests the sentences for the other settings.
 fn an_address_that_asks_for_too_much_is_told_what_holds(page: &Page) {
-    let notice = eventually(5.0, "a notice", || {
-        Some(page.text(".notices")).filter(|text| !text.is_empty())
-    });
+    let notice = eventually(5.0, "a notice", || Some(page.text(".notices")).filter(|text| !text.is_empty()));
     for said in [
         "nodes=0: Nodes must be a whole number from 1 to 15; 1 is used.",
         "speed=1e99: Speed must be a number from 0.001 to 10; 10 is used.",

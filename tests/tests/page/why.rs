@@ -16,9 +16,7 @@ fn key(page: &Page, key: Key) {
 fn knows_all(page: &Page, id: u8, count: u64) -> u64 {
     eventually(20.0, "the commit on the follower", || {
         let node = page.eval(&format!("return (await ftqueue.status()).nodes[{id} - 1]"));
-        node["commit_index"]
-            .as_u64()
-            .filter(|index| *index >= count && node["last_index"] == *index)
+        node["commit_index"].as_u64().filter(|index| *index >= count && node["last_index"] == *index)
     })
 }
 
@@ -35,28 +33,17 @@ fn a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited() {
         page.click(&format!("[data-copy='{follower}'] .firm[data-why*='entry {last} ']"));
         says(page, "#inside .commit", "stored, known to the leader");
         page.click("[data-do=why-entry]");
-        says(
-            page,
-            ".answer h3",
-            &format!("Why does Node {follower} know that entry {last} is committed?"),
-        );
+        says(page, ".answer h3", &format!("Why does Node {follower} know that entry {last} is committed?"));
         says(page, ".causes li:first-child", "committed up to");
         says(page, ".causes", "won term");
         assert_eq!(flaws(page), Vec::<String>::new());
 
-        let answer = page.eval(&format!(
-            "return await ftqueue.why('entry {last} is committed on node {follower}')"
-        ));
-        assert!(
-            page.text(".causes li:first-child")
-                .contains(answer["answer"].as_str().unwrap())
-        );
+        let answer = page.eval(&format!("return await ftqueue.why('entry {last} is committed on node {follower}')"));
+        assert!(page.text(".causes li:first-child").contains(answer["answer"].as_str().unwrap()));
         let message = &answer["causes"][0]["message"];
         let flight = message["sent_us"].as_u64().unwrap()..message["arrives_us"].as_u64().unwrap();
         key(page, Key::Down);
-        eventually(10.0, "the message in flight", || {
-            past(page)["at_us"].as_u64().filter(|at| flight.contains(at))
-        });
+        eventually(10.0, "the message in flight", || past(page)["at_us"].as_u64().filter(|at| flight.contains(at)));
         key(page, Key::Left);
         wait_until(10.0, "the previous change", || past(page)["at_us"] == flight.end);
         key(page, Key::Escape);
@@ -72,11 +59,7 @@ fn a_commit_is_explained_back_to_the_crash_and_each_cause_can_be_visited() {
         says(page, ".answer h3", &format!("Why is Node {follower} in term"));
         page.resize(380, 800);
         says(page, ".causes", &format!("Node {follower}"));
-        assert_eq!(
-            page.status().up().count(),
-            4,
-            "no question has crashed or started a node"
-        );
+        assert_eq!(page.status().up().count(), 4, "no question has crashed or started a node");
     });
 }
 
@@ -87,9 +70,8 @@ fn the_slowest_call_is_found_and_its_time_is_divided() {
         page.submit("create_queue 7");
         let others: Vec<u8> = (1..=3).filter(|id| *id != leader).collect();
         page.crash(others[0]);
-        let at_once = page.eval(&format!(
-            "await ftqueue.crash({leader}); return await ftqueue.why('node {leader} leads')"
-        ));
+        let at_once =
+            page.eval(&format!("await ftqueue.crash({leader}); return await ftqueue.why('node {leader} leads')"));
         assert!(at_once.to_string().contains("crashed"), "{at_once}");
         page.eval("window.slow = ftqueue.submit('push 1 42')");
         page.click(".res-line.waiting");
@@ -108,10 +90,7 @@ fn the_slowest_call_is_found_and_its_time_is_divided() {
         page.click_text(".res-line .line", "push 1 42");
         says(page, ".time-parts", "the wait for a leader");
         let sum_ms = page.eval("return [...document.querySelectorAll('.time-parts dd')].reduce((sum, it) => sum + parseFloat(it.innerText), 0)");
-        assert!(
-            (sum_ms.as_f64().unwrap() - took_ms).abs() < 0.06,
-            "{sum_ms} of {took_ms}"
-        );
+        assert!((sum_ms.as_f64().unwrap() - took_ms).abs() < 0.06, "{sum_ms} of {took_ms}");
 
         page.click(".queue-items i");
         says(page, ".causes", "A client called “push 42”.");
@@ -156,9 +135,7 @@ fn an_election_is_stepped_through_in_the_code_and_a_sentence_leads_into_its_mess
         until_arranged(page);
         assert_eq!(flaws(page), [""; 0]);
         key(page, Key::Left);
-        wait_until(10.0, "the rule of the sentence before", || {
-            !page.text(".answer h3").contains("becomes leader")
-        });
+        wait_until(10.0, "the rule of the sentence before", || !page.text(".answer h3").contains("becomes leader"));
         key(page, Key::Escape);
         page.find(".pace [data-do=why]:focus");
     });

@@ -58,10 +58,7 @@ fn pasted_lines_are_commands_that_follow_each_other(page: &Page) {
     let paste = |text| receives(page, "ClipboardEvent('paste'", "clipboardData", text);
     assert!(paste("pop 1"), "the browser pastes a single line");
     assert!(!paste("create_queue 7\npush 1 1\r\n\npush 1 2\npush 1 −3\n"));
-    assert_eq!(
-        command_line(page),
-        json!("create_queue 7 ⏎ push 1 1 ⏎ push 1 2 ⏎ push 1 −3")
-    );
+    assert_eq!(command_line(page), json!("create_queue 7 ⏎ push 1 1 ⏎ push 1 2 ⏎ push 1 −3"));
     page.press(ENTER.to_string());
     wait_until(10.0, "four answers", || {
         let answers = page.eval("return document.querySelectorAll('.res-line.ok').length");
@@ -72,10 +69,7 @@ fn pasted_lines_are_commands_that_follow_each_other(page: &Page) {
     assert_eq!(command_line(page), json!("push 1 −3"), "each line is in the history");
     page.press(ESCAPE.to_string()); // This empties the command line.
     let refused = page.submit("push 1 1\u{a0}000");
-    assert!(
-        !refused.ok && refused.text.contains("one number or several"),
-        "{refused:?}"
-    );
+    assert!(!refused.ok && refused.text.contains("one number or several"), "{refused:?}");
 }
 
 fn text_can_be_dropped_on_the_command_line(page: &Page) {
@@ -180,9 +174,7 @@ fn the_focus_stays_near_a_button_that_disables_itself(page: &Page) {
     look(page, now_us(page));
     page.choose(1, "Crash");
     page.shows_within(10.0, "[aria-label=Runs]", "Branch 1");
-    wait_until(10.0, "the title of the branch", || {
-        page.eval("return document.title") == json!("Branch 1 · FTQueue")
-    });
+    wait_until(10.0, "the title of the branch", || page.eval("return document.title") == json!("Branch 1 · FTQueue"));
     press("[data-do^=delete]");
     wait_until(5.0, "Undo has the focus", || focused(page) == "undelete");
 }
@@ -226,10 +218,7 @@ fn a_link_that_cannot_be_copied_is_shown(page: &Page) {
     page.eval("navigator.clipboard.writeText = () => Promise.resolve()");
     presses(page, "make link");
     page.shows_within(10.0, ".notices", "in the address line and on the clipboard");
-    assert_eq!(
-        page.eval("return document.querySelector('[aria-label=Link]').offsetParent"),
-        Value::Null
-    );
+    assert_eq!(page.eval("return document.querySelector('[aria-label=Link]').offsetParent"), Value::Null);
 }
 
 fn a_double_click_crashes_a_node_once(page: &Page) {
@@ -238,10 +227,7 @@ fn a_double_click_crashes_a_node_once(page: &Page) {
     page.double_click(&format!("[data-node='{leader}']"));
     page.other_leader_within(20.0, leader);
     let status = page.status();
-    assert_eq!(
-        (&*status.node(leader).role, status.node(leader).boot),
-        ("crashed", boot)
-    );
+    assert_eq!((&*status.node(leader).role, status.node(leader).boot), ("crashed", boot));
     restart_crashed_nodes(page);
 }
 

@@ -46,9 +46,7 @@ pub(crate) fn may_stand(given: &GivenLogs, row: usize, term: u8) -> bool {
 /// Returns the log of a term's leader up to its last entry that a node still has, if a node has one of that term.
 pub(crate) fn leader_log(given: &GivenLogs, term: u8) -> Option<&[u8]> {
     let with_term = given.nodes.iter().filter(|node| node.log.contains(&term));
-    with_term
-        .map(|node| before_term(&node.log, term + 1))
-        .max_by_key(|log| log.len())
+    with_term.map(|node| before_term(&node.log, term + 1)).max_by_key(|log| log.len())
 }
 
 /// Reports whether a node has certainly refused a candidate with this log, if that candidate or no node has won the term.

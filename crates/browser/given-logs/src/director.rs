@@ -105,10 +105,7 @@ impl<'a> Director<'a> {
     }
 
     fn node(&self, row: usize) -> Result<&node::Node, &'static str> {
-        self.world
-            .nodes()
-            .find(|node| node.view().id == id_of(row))
-            .ok_or(DISAGREES)
+        self.world.nodes().find(|node| node.view().id == id_of(row)).ok_or(DISAGREES)
     }
 
     fn make(&mut self, next: Move) -> Result<(), String> {
@@ -148,11 +145,7 @@ impl<'a> Director<'a> {
     /// Returns the move that delivers the latest message between two nodes.
     fn delivery(&self, from: usize, to: usize) -> Result<Move, &'static str> {
         let (number, _) = self.latest(from, to)?;
-        Ok(Move::Deliver {
-            from: id_of(from),
-            to: id_of(to),
-            number,
-        })
+        Ok(Move::Deliver { from: id_of(from), to: id_of(to), number })
     }
 
     /// Returns the move that delivers the latest append between two nodes, without the entries after `last`.
@@ -161,13 +154,11 @@ impl<'a> Director<'a> {
             return Err(DISAGREES);
         };
         let (from, to, last) = (id_of(from), id_of(to), LogIndex(last as u64));
-        Ok(
-            if append.entries.is_empty() || append.prev_log_index.0 + append.entries.len() as u64 <= last.0 {
-                Move::Deliver { from, to, number }
-            } else {
-                Move::DeliverPart { from, to, number, last }
-            },
-        )
+        Ok(if append.entries.is_empty() || append.prev_log_index.0 + append.entries.len() as u64 <= last.0 {
+            Move::Deliver { from, to, number }
+        } else {
+            Move::DeliverPart { from, to, number, last }
+        })
     }
 
     /// Delivers a candidate's latest request for a vote.
@@ -192,10 +183,7 @@ impl<'a> Director<'a> {
             self.forget_commit_above(turn.reign.leader, turn.inherited)?;
             (turn.learners.iter()).try_for_each(|&(row, commit)| self.forget_commit_above(row, commit))?;
         }
-        let (leader, votes) = (
-            turn.map(|it| it.reign.leader),
-            Vec::from_iter(votes_in(&self.goal, term)),
-        );
+        let (leader, votes) = (turn.map(|it| it.reign.leader), Vec::from_iter(votes_in(&self.goal, term)));
         let candidates = || leader.into_iter().chain(votes.iter().map(|(_, chosen)| *chosen));
         candidates().try_for_each(|row| self.step_down(row, term))?;
         candidates().try_for_each(|row| self.stand(row, term))?;
@@ -285,19 +273,11 @@ impl<'a> Director<'a> {
             let is_candidate = node.term == term && node.vote == Some(other);
             other != row && (is_candidate || (node.term < term && may_stand(&self.goal, other, term)))
         });
-        others.sort_by_key(|other| {
-            self.seen(*other)
-                .map(|node| (rank(&node.log), node.role == Role::Leader))
-                .ok()
-        });
+        others.sort_by_key(|other| self.seen(*other).map(|node| (rank(&node.log), node.role == Role::Leader)).ok());
         let other = *others.first().ok_or(DISAGREES)?;
         self.step_down(other, term)?;
         self.stand(other, term)?;
-        if rank(&self.seen(other)?.log) < rank(&own.log) {
-            self.ask(other, row)
-        } else {
-            self.learn_term(row, other)
-        }
+        if rank(&self.seen(other)?.log) < rank(&own.log) { self.ask(other, row) } else { self.learn_term(row, other) }
     }
 
     fn elect(&mut self, leader: usize, term: u8) -> Result<(), String> {
@@ -311,9 +291,7 @@ impl<'a> Director<'a> {
         for &voter in voters.iter().filter(|row| !has_voted.contains(row)) {
             self.ask(leader, voter)?;
         }
-        voters
-            .into_iter()
-            .try_for_each(|voter| self.make(self.delivery(voter, leader)?))
+        voters.into_iter().try_for_each(|voter| self.make(self.delivery(voter, leader)?))
     }
 
     /// Lets an elected leader append, copy and commit.

@@ -18,15 +18,9 @@ pub fn disks(given: &GivenLogs) -> Vec<Recovered<Command>> {
 
 /// Returns the disk of a node exactly as it was given. Its entries are no-ops.
 pub(crate) fn disk_of(node: &GivenNode) -> Recovered<Command> {
-    let entry = |term: &u8| Entry {
-        term: Term((*term).into()),
-        payload: Payload::NoOp,
-    };
+    let entry = |term: &u8| Entry { term: Term((*term).into()), payload: Payload::NoOp };
     Recovered {
-        hard_state: HardState {
-            term: Term(node.current_term().into()),
-            voted_for: node.vote.map(id_of),
-        },
+        hard_state: HardState { term: Term(node.current_term().into()), voted_for: node.vote.map(id_of) },
         snapshot: None,
         log: node.log.iter().map(entry).collect(),
     }
@@ -39,11 +33,7 @@ pub(crate) fn raised_term(given: &GivenLogs) -> Option<u8> {
         let is_free = |voter: &&GivenNode| {
             voter.current_term() < term || (voter.current_term() == term && voter.vote.is_none_or(|vote| vote == row))
         };
-        let voters = given
-            .nodes
-            .iter()
-            .filter(is_free)
-            .filter(|voter| rank(&voter.log) <= rank(&candidate.log));
+        let voters = given.nodes.iter().filter(is_free).filter(|voter| rank(&voter.log) <= rank(&candidate.log));
         candidate.current_term() < term && voters.count() >= majority_of(given.nodes.len())
     };
     given.nodes.iter().enumerate().any(can_win_again).then_some(term)

@@ -47,18 +47,10 @@ fn undo_all(given: &[Log], with_detours: bool) -> Result<Vec<Reign>, LostElectio
             for reign in possible_reigns(&logs, term, author, !with_detours) {
                 let (before, candidate) = (undo(&logs, &reign), reign.leader);
                 if !can_win(&before, candidate) {
-                    lost.push(LostElection {
-                        term,
-                        candidate,
-                        logs: before,
-                    });
+                    lost.push(LostElection { term, candidate, logs: before });
                     continue;
                 }
-                let others = if with_detours {
-                    detours(&before, &reign)
-                } else {
-                    Vec::new()
-                };
+                let others = if with_detours { detours(&before, &reign) } else { Vec::new() };
                 let way = [&way[..], &[Rc::new(reign)]].concat();
                 for logs in others.into_iter().chain([before]) {
                     keep_simpler(&mut earlier, logs, way.clone());
@@ -84,12 +76,7 @@ fn possible_reigns(logs: &[Log], term: u8, author: Option<usize>, plain: bool) -
     let reign = |leader: usize, from_term: u8| {
         let is_copy = |row: &usize| last_term(&logs[*row]) >= from_term && logs[leader].starts_with(&logs[*row]);
         let followers = (0..logs.len()).filter(|row| *row != leader).filter(is_copy);
-        Reign {
-            term,
-            leader,
-            log: logs[leader].clone(),
-            copies: followers.map(|row| (row, logs[row].len())).collect(),
-        }
+        Reign { term, leader, log: logs[leader].clone(), copies: followers.map(|row| (row, logs[row].len())).collect() }
     };
     match author {
         Some(author) if plain => vec![reign(author, term), reign(author, 1)],
@@ -98,10 +85,7 @@ fn possible_reigns(logs: &[Log], term: u8, author: Option<usize>, plain: bool) -
             // A node with a longer log of the same kind gets more votes, and can copy more.
             let is_continued = |row: usize| logs.iter().any(|log| *log != logs[row] && log.starts_with(&logs[row]));
             let leaders = (0..logs.len()).filter(|row| !is_continued(*row) && !logs[..*row].contains(&logs[*row]));
-            leaders
-                .map(|leader| reign(leader, 1))
-                .filter(|reign| !reign.copies.is_empty())
-                .collect()
+            leaders.map(|leader| reign(leader, 1)).filter(|reign| !reign.copies.is_empty()).collect()
         }
     }
 }
@@ -131,13 +115,9 @@ fn detours(before: &[Log], reign: &Reign) -> Vec<Vec<Log>> {
     }
     let unused = (last_term(old) + 1..reign.term).filter(|term| !before.iter().any(|log| log.contains(term)));
     let with_lost_entry = unused.map(|term| [&old[..], &[term]].concat());
-    let of_others = newer
-        .iter()
-        .flat_map(|log| (1..=log.len()).map(|length| log[..length].to_vec()));
+    let of_others = newer.iter().flat_map(|log| (1..=log.len()).map(|length| log[..length].to_vec()));
     // A leader overwrites only entries that conflict with its own.
-    let replaced = with_lost_entry
-        .chain(of_others)
-        .filter(|log| !log.starts_with(&reign.log[..length]));
+    let replaced = with_lost_entry.chain(of_others).filter(|log| !log.starts_with(&reign.log[..length]));
     let with = |log| [&before[..row], &[log], &before[row + 1..]].concat();
     replaced.map(with).filter(|logs| can_win(logs, reign.leader)).collect()
 }
@@ -145,12 +125,7 @@ fn detours(before: &[Log], reign: &Reign) -> Vec<Vec<Log>> {
 /// Of two ways from the same logs, keeps the one with fewer leaders, then with fewer copies of old entries alone, then with lower terms.
 fn keep_simpler(ways: &mut BTreeMap<Vec<Log>, Way>, logs: Vec<Log>, way: Way) {
     let effort = |way: &Way| {
-        let old_copies = |it: &Rc<Reign>| {
-            it.copies
-                .iter()
-                .filter(|(_, length)| it.log[length - 1] < it.term)
-                .count()
-        };
+        let old_copies = |it: &Rc<Reign>| it.copies.iter().filter(|(_, length)| it.log[length - 1] < it.term).count();
         let terms: usize = way.iter().map(|reign| usize::from(reign.term)).sum();
         (way.len(), way.iter().map(old_copies).sum::<usize>(), terms)
     };

@@ -21,10 +21,7 @@ impl Obstacle {
 
     pub(crate) fn of_election(given: &[Log], LostElection { term, candidate, logs }: &LostElection) -> Obstacle {
         let (last_term, last_index) = rank(&logs[*candidate]);
-        let (needed, most) = (
-            majority_of(logs.len()),
-            logs.len() - refusers(logs, &logs[*candidate]).count(),
-        );
+        let (needed, most) = (majority_of(logs.len()), logs.len() - refusers(logs, &logs[*candidate]).count());
         let why = if last_index == 0 {
             format!(
                 "No node can have won term {term}. Its leader began with an empty log, and needed {needed} votes. But too many nodes had entries by then, so it could get at most {most} (election restriction, §5.4.1)."
@@ -36,9 +33,7 @@ impl Obstacle {
         };
         let newer = refusers(logs, &logs[*candidate]).filter(|row| given[*row].starts_with(&logs[*row]));
         let first_entries = (0..given.len()).filter(|row| given[*row].contains(term));
-        let cells = newer
-            .map(|row| (row, logs[row].len()))
-            .chain(first_entries.map(|row| (row, last_index + 1)));
+        let cells = newer.map(|row| (row, logs[row].len())).chain(first_entries.map(|row| (row, last_index + 1)));
         Obstacle::new(why, cells)
     }
 }
@@ -75,10 +70,7 @@ fn check_pair(logs: &[Log], rows: [usize; 2]) -> Result<(), Obstacle> {
         let why = format!(
             "Two logs have entry {index} of term {term}, but differ at entry {earlier}. Logs with the same entry are equal up to it (Log Matching, §5.3)."
         );
-        return Err(Obstacle::new(
-            why,
-            rows.into_iter().flat_map(|row| [(row, earlier), (row, index)]),
-        ));
+        return Err(Obstacle::new(why, rows.into_iter().flat_map(|row| [(row, earlier), (row, index)])));
     }
     let why = format!(
         "The entries of term {term} begin at index {first} in one log, and at index {second} in another. A term has one leader, which never changes its log (Election Safety and Leader Append-Only, figure 3)."
@@ -103,9 +95,7 @@ fn check_details(given: &GivenLogs, logs: &[Log]) -> Result<(), Obstacle> {
         };
         return Err(Obstacle::new(why, [(row, length)]));
     }
-    let mut used = (1..=highest_term(logs))
-        .rev()
-        .filter(|term| logs.iter().any(|log| log.contains(term)));
+    let mut used = (1..=highest_term(logs)).rev().filter(|term| logs.iter().any(|log| log.contains(term)));
     used.try_for_each(|term| check_votes(given, logs, term))
 }
 
@@ -126,8 +116,5 @@ fn check_votes(given: &GivenLogs, logs: &[Log], term: u8) -> Result<(), Obstacle
         "The leader of term {term} got {needed} votes, its own among them. But too many nodes are in an earlier term, or have voted for another node (§5.2)."
     );
     let with_entry = (0..logs.len()).filter(|row| logs[*row].contains(&term));
-    Err(Obstacle::new(
-        why,
-        with_entry.map(|row| (row, before_term(&logs[row], term).len() + 1)),
-    ))
+    Err(Obstacle::new(why, with_entry.map(|row| (row, before_term(&logs[row], term).len() + 1))))
 }

@@ -9,9 +9,7 @@ use self::row::{Row, is_number, is_reserved, read_row, shown, words};
 /// The longest text, in bytes.
 const TEXT_BYTES_MAX: usize = 20_000;
 /// The names of the row that numbers the columns.
-const HEAD_WORDS: [&str; 9] = [
-    "index", "logindex", "idx", "slot", "entry", "eintrag", "node", "server", "knoten",
-];
+const HEAD_WORDS: [&str; 9] = ["index", "logindex", "idx", "slot", "entry", "eintrag", "node", "server", "knoten"];
 
 /// The first words of a title above the logs.
 const TITLE_WORDS: [&str; 5] = ["logs", "figure", "question", "abbildung", "aufgabe"];
@@ -35,16 +33,10 @@ pub fn parse_with_notes(text: &str) -> Result<(GivenLogs, Vec<String>), String> 
     let (mut rows, mut notes) = (Vec::new(), Vec::new());
     let skipped = |line: usize| format!("Line {line} was skipped as a heading.");
     for (line, text) in lines(text) {
-        if words(&text)
-            .next()
-            .is_some_and(|first| TITLE_WORDS.contains(&first.to_lowercase().as_str()))
-        {
+        if words(&text).next().is_some_and(|first| TITLE_WORDS.contains(&first.to_lowercase().as_str())) {
             notes.push(skipped(line));
         } else {
-            rows.push(Row {
-                line,
-                ..read_row(&text).map_err(|why| at_line(line, &why))?
-            });
+            rows.push(Row { line, ..read_row(&text).map_err(|why| at_line(line, &why))? });
         }
     }
     if has_head(&rows) {
@@ -63,13 +55,9 @@ pub fn parse_with_notes(text: &str) -> Result<(GivenLogs, Vec<String>), String> 
 
 /// Returns the text of each row, with the number of its line.
 fn lines(text: &str) -> Vec<(usize, String)> {
-    let text = text
-        .replace("\r\n", "\n")
-        .replace(['\u{feff}', '\u{200b}', '*', '`', '"'], "");
-    let lines: Vec<(usize, &str)> = (1..)
-        .zip(text.split(['\n', '\r']))
-        .filter(|(_, line)| line.split(';').any(has_content))
-        .collect();
+    let text = text.replace("\r\n", "\n").replace(['\u{feff}', '\u{200b}', '*', '`', '"'], "");
+    let lines: Vec<(usize, &str)> =
+        (1..).zip(text.split(['\n', '\r'])).filter(|(_, line)| line.split(';').any(has_content)).collect();
     // Spreadsheets of many countries put semicolons between their cells.
     let mut later_parts = lines.iter().flat_map(|(_, line)| line.split(';').skip(1));
     let has_cells = lines.len() > 1 && later_parts.all(|part| words(part).count() <= 1);
@@ -81,11 +69,7 @@ fn lines(text: &str) -> Vec<(usize, String)> {
         if has_corner && line.split_once('\t').is_some_and(|(name, _)| is_number(name)) {
             line = line.replacen('\t', ":\t", 1);
         }
-        rows.extend(
-            line.lines()
-                .filter(|row| has_content(row))
-                .map(|row| (number, row.trim().to_owned())),
-        );
+        rows.extend(line.lines().filter(|row| has_content(row)).map(|row| (number, row.trim().to_owned())));
     }
     rows
 }
@@ -93,17 +77,9 @@ fn lines(text: &str) -> Vec<(usize, String)> {
 /// Joins each log with the line above it, if all names have lines of their own. Text from a PDF often has this form.
 fn with_names_above(mut rows: Vec<Row>) -> Vec<Row> {
     let is_name = |row: &Row| {
-        !row.node.name.is_empty()
-            && row.node
-                == GivenNode {
-                    name: row.node.name.clone(),
-                    ..GivenNode::default()
-                }
+        !row.node.name.is_empty() && row.node == GivenNode { name: row.node.name.clone(), ..GivenNode::default() }
     };
-    if !rows
-        .chunks(2)
-        .all(|pair| matches!(pair, [name, log] if is_name(name) && log.node.name.is_empty()))
-    {
+    if !rows.chunks(2).all(|pair| matches!(pair, [name, log] if is_name(name) && log.node.name.is_empty())) {
         return rows;
     }
     for [name, log] in rows.as_chunks_mut().0 {
@@ -115,9 +91,7 @@ fn with_names_above(mut rows: Vec<Row>) -> Vec<Row> {
 /// Gives each node a name of its own, and finds the nodes that the votes name.
 fn named(mut rows: Vec<Row>) -> Result<GivenLogs, String> {
     if !(1..=GIVEN_NODES_MAX).contains(&rows.len()) {
-        return Err(format!(
-            "Write one line for each of 1 to {GIVEN_NODES_MAX} nodes, with the terms of its entries."
-        ));
+        return Err(format!("Write one line for each of 1 to {GIVEN_NODES_MAX} nodes, with the terms of its entries."));
     }
     for (number, Row { node, .. }) in (1..).zip(&mut rows) {
         match node.short_name().as_str() {
@@ -137,10 +111,7 @@ fn named(mut rows: Vec<Row>) -> Result<GivenLogs, String> {
             return Err(at_line(line, &format!("Two nodes are called “{}”.", node.name)));
         }
         let vote = vote.map(|name| row_of(&name, &names)).transpose();
-        nodes.push(GivenNode {
-            vote: vote.map_err(|why| at_line(line, &why))?,
-            ..node
-        });
+        nodes.push(GivenNode { vote: vote.map_err(|why| at_line(line, &why))?, ..node });
     }
     Ok(GivenLogs { nodes })
 }
@@ -175,17 +146,8 @@ fn has_head(rows: &[Row]) -> bool {
 }
 
 fn row_of(name: &str, names: &[String]) -> Result<usize, String> {
-    let short = GivenNode {
-        name: name.to_owned(),
-        ..GivenNode::default()
-    }
-    .short_name();
-    let by_number = || {
-        name.parse::<usize>()
-            .ok()?
-            .checked_sub(1)
-            .filter(|row| *row < names.len())
-    };
+    let short = GivenNode { name: name.to_owned(), ..GivenNode::default() }.short_name();
+    let by_number = || name.parse::<usize>().ok()?.checked_sub(1).filter(|row| *row < names.len());
     let row = names.iter().position(|known| *known == short).or_else(by_number);
     row.ok_or_else(|| format!("The vote is for “{}”, but no node has this name.", shown(name)))
 }

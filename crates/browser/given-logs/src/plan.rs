@@ -32,13 +32,7 @@ pub(crate) struct Turn {
 
 impl Turn {
     pub(crate) fn plain(reign: &Reign) -> Turn {
-        Turn {
-            reign: reign.clone(),
-            stored: reign.log.len(),
-            inherited: 0,
-            learners: Vec::new(),
-            keeps_commit: false,
-        }
+        Turn { reign: reign.clone(), stored: reign.log.len(), inherited: 0, learners: Vec::new(), keeps_commit: false }
     }
 }
 
@@ -80,17 +74,9 @@ struct Draft<'a> {
 
 /// Offers plans to `carry_out`, earliest turn first, and returns its first result.
 pub(crate) fn search<T>(given: &GivenLogs, mut carry_out: impl FnMut(&[Turn]) -> Option<T>) -> Option<T> {
-    let needs = given.nodes.iter().map(|node| Need {
-        log: node.log.clone(),
-        comes_in: None,
-        commit: node.commit.unwrap_or(0),
-    });
-    let start = Draft {
-        given,
-        needs: needs.collect(),
-        polls: Vec::new(),
-        turns: Vec::new(),
-    };
+    let needs =
+        given.nodes.iter().map(|node| Need { log: node.log.clone(), comes_in: None, commit: node.commit.unwrap_or(0) });
+    let start = Draft { given, needs: needs.collect(), polls: Vec::new(), turns: Vec::new() };
     let terms = given.nodes.iter().filter_map(final_term);
     let top = terms.fold(highest_term(&logs_of(given)), u8::max);
     let mut result = None;
@@ -153,10 +139,7 @@ impl Search<'_> {
                 break;
             }
             self.tries -= 1;
-            if let Some(next) = draft
-                .clone()
-                .with_leader(term, leader, &log, inherited, self.allows_loss)
-            {
+            if let Some(next) = draft.clone().with_leader(term, leader, &log, inherited, self.allows_loss) {
                 if self.undo(&next, term - 1, true, detours - cost) {
                     return true;
                 }
@@ -236,18 +219,9 @@ impl Draft<'_> {
         if copies.is_empty() && log == elected_with {
             return None;
         }
-        self.needs[leader] = Need {
-            log: elected_with.to_vec(),
-            comes_in: None,
-            commit: inherited,
-        };
+        self.needs[leader] = Need { log: elected_with.to_vec(), comes_in: None, commit: inherited };
         self.turns.push(Turn {
-            reign: Reign {
-                term,
-                leader,
-                log: log.to_vec(),
-                copies,
-            },
+            reign: Reign { term, leader, log: log.to_vec(), copies },
             stored: stored.len(),
             inherited,
             learners,

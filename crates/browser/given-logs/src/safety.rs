@@ -19,15 +19,9 @@ pub(crate) struct Future {
 /// Returns, for each node that can lead with its log, a future at whose end all nodes have that log. Short futures come first.
 /// Their terms follow `last_term`.
 pub(crate) fn takeovers(logs: &[Log], last_term: u8) -> Vec<(usize, Future)> {
-    let start = Future {
-        logs: logs.to_vec(),
-        reigns: Vec::new(),
-        last_term,
-    };
+    let start = Future { logs: logs.to_vec(), reigns: Vec::new(), last_term };
     let takeover = |row: usize| {
-        let waiting: Vec<usize> = (0..logs.len())
-            .filter(|other| rank(&logs[*other]) >= rank(&logs[row]))
-            .collect();
+        let waiting: Vec<usize> = (0..logs.len()).filter(|other| rank(&logs[*other]) >= rank(&logs[row])).collect();
         let ready = start.clear_way_for(row, &waiting, &mut BTreeSet::new())?;
         Some((row, ready.with_leader(row, logs[row].len() + 1, 0..logs.len())?))
     };
@@ -38,16 +32,12 @@ pub(crate) fn takeovers(logs: &[Log], last_term: u8) -> Vec<(usize, Future)> {
 
 /// Returns the shortest of these futures that overwrites the last of `entries`.
 pub(crate) fn overwriting<'a>(takeovers: &'a [(usize, Future)], entries: &[u8]) -> Option<&'a (usize, Future)> {
-    takeovers
-        .iter()
-        .find(|(row, future)| !future.logs[*row].starts_with(entries))
+    takeovers.iter().find(|(row, future)| !future.logs[*row].starts_with(entries))
 }
 
 /// Returns the shortest of these futures that leaves the last of `entries` in all logs.
 pub(crate) fn keeping<'a>(takeovers: &'a [(usize, Future)], entries: &[u8]) -> Option<&'a (usize, Future)> {
-    takeovers
-        .iter()
-        .find(|(row, future)| future.logs[*row].starts_with(entries))
+    takeovers.iter().find(|(row, future)| future.logs[*row].starts_with(entries))
 }
 
 impl Future {
@@ -73,9 +63,7 @@ impl Future {
         // The number of first entries of a log with which a node would vote for `row`.
         let harmless = |of: usize| {
             let log = &self.logs[of];
-            (1..=log.len())
-                .take_while(|length| rank(&log[..*length]) <= rank(&self.logs[row]))
-                .count()
+            (1..=log.len()).take_while(|length| rank(&log[..*length]) <= rank(&self.logs[row])).count()
         };
         let weaken = |future: &Future, leader| future.with_leader(leader, harmless(leader), refusers.iter().copied());
         let mut futures: Vec<Future> = refusers.iter().filter_map(|leader| weaken(self, *leader)).collect();
@@ -101,12 +89,7 @@ impl Future {
         let log = [&self.logs[leader][..], &[term]].concat();
         let changed = followers.filter(|row| *row != leader && !self.logs[*row].starts_with(&log[..length]));
         let copies = changed.map(|row| (row, length)).collect();
-        let reign = Reign {
-            term,
-            leader,
-            log,
-            copies,
-        };
+        let reign = Reign { term, leader, log, copies };
         reign.apply(&mut next.logs);
         next.reigns.push(reign);
         next.last_term = term;

@@ -17,18 +17,9 @@ pub(crate) fn candidacies(given: &GivenLogs) -> Option<Vec<Candidacy>> {
     let rows = 0..given.nodes.len();
     let candidacy = |candidate: usize| {
         let voters = rows.clone().filter(|_| !given.nodes[candidate].is_down);
-        let ballots: Vec<_> = voters
-            .map(|voter| ballot(given, voter, candidate))
-            .collect::<Option<_>>()?;
-        let votes = ballots
-            .iter()
-            .filter(|(it, _)| matches!(it, Ballot::Yes | Ballot::Later))
-            .count();
-        Some(Candidacy {
-            ballots,
-            votes,
-            can_win: votes >= majority_of(rows.len()),
-        })
+        let ballots: Vec<_> = voters.map(|voter| ballot(given, voter, candidate)).collect::<Option<_>>()?;
+        let votes = ballots.iter().filter(|(it, _)| matches!(it, Ballot::Yes | Ballot::Later)).count();
+        Some(Candidacy { ballots, votes, can_win: votes >= majority_of(rows.len()) })
     };
     rows.clone().map(candidacy).collect()
 }
@@ -46,13 +37,11 @@ fn ballot(given: &GivenLogs, voter: usize, candidate: usize) -> Option<(Ballot, 
         return Some((Ballot::No, comparison));
     }
     let term = given.nodes[voter].current_term();
-    Some(
-        match answer(given, voter, candidate, given.nodes[candidate].current_term() + 1)? {
-            Ok(()) => (Ballot::Yes, comparison),
-            Err(VoteRefusal::AlreadyVoted { .. }) => (Ballot::Later, format!("has voted in term {term}")),
-            Err(_) => (Ballot::Later, format!("is already in term {term}")),
-        },
-    )
+    Some(match answer(given, voter, candidate, given.nodes[candidate].current_term() + 1)? {
+        Ok(()) => (Ballot::Yes, comparison),
+        Err(VoteRefusal::AlreadyVoted { .. }) => (Ballot::Later, format!("has voted in term {term}")),
+        Err(_) => (Ballot::Later, format!("is already in term {term}")),
+    })
 }
 
 /// Starts the voter from its disk, and asks for its vote in a term.
@@ -66,29 +55,16 @@ fn answer(given: &GivenLogs, voter: usize, candidate: usize, term: u8) -> Option
         compact_after: COMPACT_AFTER_ENTRIES,
     };
     let (machine, mut out) = (Replica::new(&config.rules), Outbox::default());
-    let mut raft = Raft::boot_with(
-        config,
-        raft_core::Options::BASIC,
-        disk_of(&given.nodes[voter]),
-        machine,
-        Instant(0),
-        &mut out,
-    )
-    .ok()?;
+    let mut raft =
+        Raft::boot_with(config, raft_core::Options::BASIC, disk_of(&given.nodes[voter]), machine, Instant(0), &mut out)
+            .ok()?;
     let (last_term, last_index) = rank(&given.nodes[candidate].log);
     let message = Message::RequestVote(RequestVote {
         term: Term(term.into()),
         last_log_index: LogIndex(last_index as u64),
         last_log_term: Term(last_term.into()),
     });
-    raft.step(
-        Instant(0),
-        Input::Receive {
-            from: id_of(candidate),
-            message,
-        },
-        &mut out,
-    );
+    raft.step(Instant(0), Input::Receive { from: id_of(candidate), message }, &mut out);
     out.events.iter().find_map(|event| match event {
         Event::VoteGranted { .. } => Some(Ok(())),
         Event::VoteRefused { reason, .. } => Some(Err(*reason)),

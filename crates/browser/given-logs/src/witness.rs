@@ -73,10 +73,7 @@ pub fn witness(given: &GivenLogs, ending: Ending) -> Result<Witness, String> {
     let moves_of_history = director.moves.len();
 
     if let Ending::Overwrites(LogCell { row, index }) | Ending::Commits(LogCell { row, index }) = ending {
-        let (futures, commits) = (
-            takeovers(&logs_of(given), last_term),
-            matches!(ending, Ending::Commits(_)),
-        );
+        let (futures, commits) = (takeovers(&logs_of(given), last_term), matches!(ending, Ending::Commits(_)));
         let entries = given.nodes.get(row).and_then(|node| node.log.get(..index));
         let (_, future) = if commits {
             (entries.and_then(|entries| keeping(&futures, entries))).ok_or("No run commits this entry.")?
@@ -98,12 +95,6 @@ pub fn witness(given: &GivenLogs, ending: Ending) -> Result<Witness, String> {
     scenario.moves.extend((1..).map(instant).zip(director.moves));
     // A branch from the end continues with the usual timers.
     let end = instant(count + 1);
-    scenario
-        .moves
-        .extend(rows.map(|row| (end, Move::SetTiming(id_of(row), Timing::default()))));
-    Ok(Witness {
-        scenario,
-        reached: instant(moves_of_history),
-        end,
-    })
+    scenario.moves.extend(rows.map(|row| (end, Move::SetTiming(id_of(row), Timing::default()))));
+    Ok(Witness { scenario, reached: instant(moves_of_history), end })
 }

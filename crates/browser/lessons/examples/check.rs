@@ -41,14 +41,7 @@ fn check_file(path: &str, shows: bool) -> Result<(), Box<dyn std::error::Error>>
         let seed = lesson.setup.seed.wrapping_add(other);
         let checked = check(&lesson, seed);
         if shows || checked.is_err() {
-            show(
-                &lesson,
-                &Setup {
-                    seed,
-                    ..lesson.setup.clone()
-                },
-                shows,
-            );
+            show(&lesson, &Setup { seed, ..lesson.setup.clone() }, shows);
         }
         checked.map_err(|why| format!("with seed {seed}, {why}"))?;
     }
@@ -84,19 +77,12 @@ fn show_texts(played: &PlayedStep) {
         println!("{} (at {})", asked.text, asked.at);
         let replies = match &asked.answers {
             Answers::Choices(choices) => choices.clone(),
-            Answers::Nodes(nodes) => nodes
-                .iter()
-                .map(|(id, reply)| (id.to_string(), reply.clone()))
-                .collect(),
+            Answers::Nodes(nodes) => nodes.iter().map(|(id, reply)| (id.to_string(), reply.clone())).collect(),
             Answers::Instant => Vec::new(),
         };
         for (answer, reply) in replies {
             let mark = if reply.is_right { '✓' } else { '✗' };
-            println!(
-                "  {mark} {answer}: {} {}",
-                reply.facts.join(" "),
-                reply.because.unwrap_or_default()
-            );
+            println!("  {mark} {answer}: {} {}", reply.facts.join(" "), reply.because.unwrap_or_default());
         }
     }
     println!("{}", played.captions.join("\n"));
@@ -107,11 +93,7 @@ fn show_nodes(stage: &Simulation) {
     for member in stage.moment().members {
         let Some(node) = member.node else { continue };
         let view = node.view();
-        let role = if member.runs {
-            view.role.to_string()
-        } else {
-            "down".to_owned()
-        };
+        let role = if member.runs { view.role.to_string() } else { "down".to_owned() };
         let terms: Vec<u64> = view.log.iter().map(|entry| entry.term.0).collect();
         let cut: Vec<u8> = node.cut_outbound().iter().map(|id| id.0).collect();
         let vote = view.voted_for.map_or(0, |id| id.0);

@@ -21,20 +21,11 @@ const JUDGED_FOR: Duration = Duration::from_millis(2_000);
 /// The run contradicts a line, a solution does not solve its task, or a task solves itself.
 pub fn check(lesson: &Lesson, seed: u64) -> Result<Played, LessonError> {
     if lesson.run.is_some() {
-        return Err(LessonError::at(
-            1,
-            "this lesson follows a recorded run: open it on the page to check it",
-        ));
+        return Err(LessonError::at(1, "this lesson follows a recorded run: open it on the page to check it"));
     }
-    let mut stage = Simulation::new(&Setup {
-        seed,
-        ..lesson.setup.clone()
-    });
+    let mut stage = Simulation::new(&Setup { seed, ..lesson.setup.clone() });
     let played = play(lesson, &mut stage)?;
-    let has_wiped = stage
-        .actions()
-        .iter()
-        .any(|(_, action)| matches!(action, UserAction::Wipe(_)));
+    let has_wiped = stage.actions().iter().any(|(_, action)| matches!(action, UserAction::Wipe(_)));
     let is_raft = !lesson.about.is_ablated && !lesson.about.is_edited;
     if let Some(violation) = stage.moment().past.violation.as_ref().filter(|_| is_raft && !has_wiped) {
         return Err(LessonError::at(1, violation));
@@ -77,10 +68,7 @@ fn check_dare(lesson: &Lesson, task: &Task, seed: u64) -> Result<(), LessonError
     for _ in 0..WAITS {
         idle.take(Turn::Wait);
     }
-    let setup = Setup {
-        seed,
-        ..lesson.setup.clone()
-    };
+    let setup = Setup { seed, ..lesson.setup.clone() };
     if !solved.moves().iter().all(|(_, action)| task.allows(action)) {
         wrong("the solution has an action that the learner cannot use")
     } else if !solved.is_won() {
@@ -106,13 +94,7 @@ fn check_task(lesson: &Lesson, step: &Step, task: &Task, seed: u64) -> Result<()
     let (mut stage, names) = start_of_task(lesson, step, seed)?;
     let first_names = Judge::new(step, &stage.moment(), names.clone()).names;
     let goals: Vec<_> = (task.demands.iter())
-        .filter_map(|demand| {
-            if let Demand::Goal(text, _) = demand {
-                Some(text)
-            } else {
-                None
-            }
-        })
+        .filter_map(|demand| if let Demand::Goal(text, _) = demand { Some(text) } else { None })
         .collect();
     let hint = task.solution.as_ref().map(|(text, _)| text);
     for caption in goals.iter().copied().chain([&task.text]).chain(hint) {
@@ -124,9 +106,7 @@ fn check_task(lesson: &Lesson, step: &Step, task: &Task, seed: u64) -> Result<()
     let (mut stage, names) = start_of_task(lesson, step, seed)?;
     let judge = judge_attempt(step, &mut stage, names, &actions, until);
     if judge.solved_at.is_none() {
-        let line = goals
-            .get(judge.view.reached as usize)
-            .map_or(task.text.line, |goal| goal.line);
+        let line = goals.get(judge.view.reached as usize).map_or(task.text.line, |goal| goal.line);
         return Err(LessonError::at(line, "the solution does not reach this goal"));
     }
     (step.captions.iter()).try_for_each(|caption| fill(caption, &stage, &judge.names).map(drop))
@@ -142,10 +122,7 @@ fn start_of_task(lesson: &Lesson, step: &Step, seed: u64) -> Result<(Simulation,
         }
         None => lesson,
     };
-    let mut stage = Simulation::new(&Setup {
-        seed,
-        ..before.setup.clone()
-    });
+    let mut stage = Simulation::new(&Setup { seed, ..before.setup.clone() });
     let names = play(before, &mut stage)?.names;
     Ok((stage, names))
 }

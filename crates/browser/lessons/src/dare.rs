@@ -95,10 +95,7 @@ impl<'a> Attempt<'a> {
     pub fn new(lesson: &'a Lesson, seed: u64) -> Result<Attempt<'a>, LessonError> {
         let (step, dare) = (&lesson.steps[0], lesson.dare());
         let dare = dare.ok_or_else(|| LessonError::at(step.line, "this challenge has no line “moves:”"))?;
-        let setup = Setup {
-            seed,
-            ..lesson.setup.clone()
-        };
+        let setup = Setup { seed, ..lesson.setup.clone() };
         let mut stage = Simulation::new(&setup);
         let names = play(lesson, &mut stage)?.names;
         let (off, edits) = (stage.moment().rules().ablated(), stage.moment().edits());
@@ -220,10 +217,7 @@ impl<'a> Attempt<'a> {
 
     /// Counts the moves.
     pub fn move_count(&self) -> u32 {
-        let turns = self
-            .turns
-            .iter()
-            .take(self.won_after.map_or(usize::MAX, |(turns, _)| turns));
+        let turns = self.turns.iter().take(self.won_after.map_or(usize::MAX, |(turns, _)| turns));
         turns.filter(|turn| **turn != Turn::Wait).count() as u32
     }
 
@@ -271,10 +265,7 @@ impl<'a> Attempt<'a> {
         let mut twin = Simulation::new(setup);
         let mut actions: TimedActions = self.stage.actions().to_vec();
         actions.retain(|(_, action)| {
-            !matches!(
-                action,
-                UserAction::SetRules(_) | UserAction::Simulate(SimulatedFault::Edit(_))
-            )
+            !matches!(action, UserAction::SetRules(_) | UserAction::Simulate(SimulatedFault::Edit(_)))
         });
         let mut actions = actions.into_iter().peekable();
         loop {
@@ -283,11 +274,7 @@ impl<'a> Attempt<'a> {
             }
             if let Some((_, action)) = actions.next_if(|(at, _)| *at <= twin.now()) {
                 twin.act(&action).ok()?;
-            } else if !twin.advance(
-                actions
-                    .peek()
-                    .map_or(self.stands_at() + WATCHED_WITH_RULE, |(at, _)| *at),
-            ) {
+            } else if !twin.advance(actions.peek().map_or(self.stands_at() + WATCHED_WITH_RULE, |(at, _)| *at)) {
                 return None;
             }
         }
@@ -305,9 +292,7 @@ impl<'a> Attempt<'a> {
     fn holds(&self) -> Vec<bool> {
         let moment = self.stage.moment();
         let holds = self.dare.holds.iter();
-        holds
-            .map(|(_, condition)| condition.is_true(&moment, &self.judge.names))
-            .collect()
+        holds.map(|(_, condition)| condition.is_true(&moment, &self.judge.names)).collect()
     }
 
     /// With `may_stay`, a hold that is true already counts as the next stop.
@@ -326,11 +311,7 @@ impl<'a> Attempt<'a> {
             let are_true = self.holds();
             let runs_on = self.is_stalling() && !(may_stay && self.stage.now() == first);
             self.hold = (0..are_true.len()).find(|hold| are_true[*hold] && !were_true[*hold] && !runs_on);
-            let until = if runs_on {
-                Instant::NEVER
-            } else {
-                last.min(changed_at + CALM)
-            };
+            let until = if runs_on { Instant::NEVER } else { last.min(changed_at + CALM) };
             if self.hold.is_some() || !self.stage.advance(until) {
                 return;
             }
@@ -351,8 +332,7 @@ impl<'a> Attempt<'a> {
                 && let Some((_, &[item, ..])) = write.pushes()
             {
                 self.confirmed = Some(item);
-                self.entries
-                    .extend(last_entry_with(write, &moment).map(|entry| (item, entry)));
+                self.entries.extend(last_entry_with(write, &moment).map(|entry| (item, entry)));
             }
         }
     }

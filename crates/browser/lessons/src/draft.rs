@@ -41,13 +41,7 @@ const OF_NODE: [&str; 10] = [
 ];
 /// What only a cluster with extensions can show.
 const OF_EXTENDED_CLUSTER: [&str; 2] = ["the configuration is joint", "the members are changing"];
-const OF_EXTENDED_NODE: [&str; 5] = [
-    "is a pre-candidate",
-    "is a voter",
-    "is a learner",
-    "is removed",
-    "is rejoining",
-];
+const OF_EXTENDED_NODE: [&str; 5] = ["is a pre-candidate", "is a voter", "is a learner", "is removed", "is rejoining"];
 const ROLES: [&str; 9] = [
     "the leader",
     "the candidates",
@@ -83,12 +77,7 @@ pub fn sentences_about(moment: &Moment) -> Vec<String> {
     }
     for (index, term) in entries.into_iter().rev().take(ENTRIES_MAX) {
         let entry = format!("entry {index} of term {term}");
-        let states = [
-            "is committed",
-            "is not committed",
-            "is on a majority of disks",
-            "is on 1 disk",
-        ];
+        let states = ["is committed", "is not committed", "is on a majority of disks", "is on 1 disk"];
         all.extend(states.map(|state| format!("{entry} {state}")));
         all.extend((2..=moment.members.len()).map(|count| format!("{entry} is on {count} disks")));
     }
@@ -102,12 +91,7 @@ pub fn phrases_for_nodes(moment: &Moment) -> Vec<(String, String)> {
         let (_, phrase) = Phrase::parse(&text, &[PhraseKind::Nodes], &Declared::new()).ok()?;
         Some((text, phrase.value(moment, &Names::default()).text(moment)?))
     };
-    ROLES
-        .map(str::to_owned)
-        .into_iter()
-        .chain(single)
-        .filter_map(with_numbers)
-        .collect()
+    ROLES.map(str::to_owned).into_iter().chain(single).filter_map(with_numbers).collect()
 }
 
 /// Returns the lesson file of a draft. No text of the teacher becomes a line of the script, and the run fills in only
@@ -136,11 +120,7 @@ pub fn file_of(draft: &Draft) -> String {
 
 fn answers(step: &DraftStep) -> String {
     let choices = step.choices.iter().map(|(text, sentence)| {
-        let key = if sentence.truth == Truth::False {
-            "wrong"
-        } else {
-            "right"
-        };
+        let key = if sentence.truth == Truth::False { "wrong" } else { "right" };
         let (text, reply) = text.split_once('\n').unwrap_or((text, ""));
         let because = (!one_line(reply).is_empty()).then(|| ["  ", &caption("because", reply)].concat());
         caption(key, text) + "  " + &line("if", &sentence.text) + &because.unwrap_or_default()

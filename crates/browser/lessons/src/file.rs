@@ -26,11 +26,8 @@ const KINDS: [(&str, LessonKind); 5] = [
     ("challenge", LessonKind::Challenge),
     ("question", LessonKind::Question),
 ];
-const LEVELS: [(&str, Level); 3] = [
-    ("first contact", Level::FirstContact),
-    ("the paper", Level::Paper),
-    ("storage and time", Level::StorageAndTime),
-];
+const LEVELS: [(&str, Level); 3] =
+    [("first contact", Level::FirstContact), ("the paper", Level::Paper), ("storage and time", Level::StorageAndTime)];
 pub(crate) const AREAS: [(&str, Area); 8] = [
     ("ring", Area::Ring),
     ("logs", Area::Logs),
@@ -82,12 +79,8 @@ impl Lesson {
             lines::translate(&mut lines, translation)?;
         }
         lines::limit_script(&lines)?;
-        let mut reader = Reader {
-            lines: lines.into_iter().peekable(),
-            number: 1,
-            declared: Declared::new(),
-            edit_line: None,
-        };
+        let mut reader =
+            Reader { lines: lines.into_iter().peekable(), number: 1, declared: Declared::new(), edit_line: None };
         reader.lesson().map_err(|why| LessonError::at(reader.number, why))
     }
 }
@@ -142,7 +135,7 @@ impl Reader {
         if let Some(task) = tasks.find(|task| lesson.about.is_edited && task.live_features.is_some()) {
             self.number = task.text.line;
             return Err(
-                "an edit never runs on the live cluster, so only a challenge can have “edit:” and a task".to_owned(),
+                "an edit never runs on the live cluster, so only a challenge can have “edit:” and a task".to_owned()
             );
         }
         let mut script = lesson.steps.iter().flat_map(|step| &step.script);
@@ -152,11 +145,7 @@ impl Reader {
     }
 
     fn step(&mut self, heading: Line, live_features: Option<Features>) -> Result<Step, String> {
-        let mut step = Step {
-            title: heading.text,
-            line: heading.number,
-            ..Step::default()
-        };
+        let mut step = Step { title: heading.text, line: heading.number, ..Step::default() };
         let mut outside_task = None;
         while let Some(line) = self.next_if(|key| key != "step") {
             match (line.key, &mut step.task) {
@@ -224,19 +213,11 @@ impl Reader {
     }
 
     fn name(&mut self, text: &str) -> Result<(String, Phrase), String> {
-        let named = text
-            .split_once('=')
-            .map(|(name, meaning)| (name.trim().to_lowercase(), meaning));
+        let named = text.split_once('=').map(|(name, meaning)| (name.trim().to_lowercase(), meaning));
         let is_word = |name: &str| name.starts_with(char::is_alphabetic) && name.chars().all(char::is_alphanumeric);
-        let (name, meaning) = named
-            .filter(|(name, _)| is_word(name))
-            .ok_or("write a name like this: old = the leader")?;
-        let parts = [
-            PhraseKind::Nodes,
-            PhraseKind::Entry,
-            PhraseKind::Number,
-            PhraseKind::Numbers,
-        ];
+        let (name, meaning) =
+            named.filter(|(name, _)| is_word(name)).ok_or("write a name like this: old = the leader")?;
+        let parts = [PhraseKind::Nodes, PhraseKind::Entry, PhraseKind::Number, PhraseKind::Numbers];
         let (part, phrase) = Phrase::parse(meaning.trim(), &parts, &self.declared)?;
         self.declared.insert(name.clone(), part);
         Ok((name, phrase))
@@ -316,9 +297,7 @@ impl Reader {
                 script.push((line.number, self.instruction(line)?))
             }
             ("solution", None) => task.solution = Some((self.caption(line)?, Vec::new())),
-            ("goal", None) => task
-                .demands
-                .push(Demand::Goal(self.caption(line)?, self.following_condition()?)),
+            ("goal", None) => task.demands.push(Demand::Goal(self.caption(line)?, self.following_condition()?)),
             ("name", None) => {
                 let (name, phrase) = self.name(&line.text)?;
                 task.demands.push(Demand::Name(name, phrase));
@@ -330,18 +309,13 @@ impl Reader {
                 task.needs_disks = one_of(&line.text, &[("disks", true)])?
             }
             ("moves", None) if task.live_features.is_none() && task.dare.is_none() => {
-                task.dare = Some(Dare {
-                    moves_max: number(&line.text, 1..=MOVES_MAX)? as u32,
-                    ..Dare::default()
-                });
+                task.dare = Some(Dare { moves_max: number(&line.text, 1..=MOVES_MAX)? as u32, ..Dare::default() });
             }
             ("hold" | "hint", None) => {
                 let dare = task.dare.as_mut();
                 let dare = dare.ok_or_else(|| format!("a line “{}:” needs a line “moves:” before it", line.key))?;
                 match line.key {
-                    "hold" => dare
-                        .holds
-                        .push((self.caption(line)?, self.following_instant_condition()?)),
+                    "hold" => dare.holds.push((self.caption(line)?, self.following_instant_condition()?)),
                     _ => dare.hints.push(self.caption(line)?),
                 }
             }
@@ -401,9 +375,7 @@ fn features(text: &str) -> Result<Features, String> {
         None => (Features::NONE, text.as_str(), true),
     };
     let known: Vec<_> = Feature::ALL.iter().map(|feature| (feature.name(), *feature)).collect();
-    names.split(',').try_fold(others, |features, name| {
-        Ok(features.with(one_of(name.trim(), &known)?, are_on))
-    })
+    names.split(',').try_fold(others, |features, name| Ok(features.with(one_of(name.trim(), &known)?, are_on)))
 }
 
 /// Returns the extensions with which a task runs. A live cluster can have nodes that joined it, which need one of them.
@@ -413,10 +385,7 @@ fn for_live_cluster(features: Features) -> Features {
 
 /// Checks that the lines of a step fit together.
 fn check_step(step: &Step) -> Result<(), &'static str> {
-    let questions = step
-        .script
-        .iter()
-        .filter(|(_, line)| matches!(line, Instruction::Ask(_)));
+    let questions = step.script.iter().filter(|(_, line)| matches!(line, Instruction::Ask(_)));
     let has_goal = |task: &Task| task.demands.iter().any(|demand| matches!(demand, Demand::Goal(..)));
     match (questions.count(), &step.expected, &step.task) {
         (0, None, Some(task)) if !has_goal(task) => Err("a task needs a line “goal:”"),
@@ -447,7 +416,5 @@ fn number(text: &str, range: RangeInclusive<u64>) -> Result<u64, String> {
 
 fn instant(text: &str) -> Option<Instant> {
     let seconds: f64 = text.trim_end_matches(['s', 'S', ' ']).replace(',', ".").parse().ok()?;
-    (0.0..1e9)
-        .contains(&seconds)
-        .then(|| Instant((seconds * 1e6).round() as u64))
+    (0.0..1e9).contains(&seconds).then(|| Instant((seconds * 1e6).round() as u64))
 }

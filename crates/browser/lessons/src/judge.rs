@@ -28,10 +28,7 @@ pub struct Judge {
 impl Judge {
     /// Creates the judge of a step's task, at the instant at which the task begins.
     pub fn new(step: &Step, moment: &Moment, names: Names) -> Judge {
-        let mut judge = Judge {
-            names,
-            ..Judge::default()
-        };
+        let mut judge = Judge { names, ..Judge::default() };
         let Some(task) = &step.task else { return judge };
         while let Some(demand @ Demand::Name(..)) = task.demands.get(judge.met)
             && judge.meets(demand, moment)
@@ -70,11 +67,7 @@ impl Judge {
             has_reached |= is_goal;
         }
         self.solved_at = Some(moment.at);
-        self.captions = step
-            .captions
-            .iter()
-            .map(|text| text.fill(moment, &self.names).0)
-            .collect();
+        self.captions = step.captions.iter().map(|text| text.fill(moment, &self.names).0).collect();
         has_reached
     }
 

@@ -10,9 +10,8 @@ const LINES_MAX: usize = 2_000;
 const SCRIPT_WORDS_MAX: usize = 10_000;
 
 /// The keys whose text a learner reads. A translation has only these.
-const TEXT_KEYS: [&str; 11] = [
-    "title", "summary", "step", "say", "ask", "right", "wrong", "because", "task", "goal", "solution",
-];
+const TEXT_KEYS: [&str; 11] =
+    ["title", "summary", "step", "say", "ask", "right", "wrong", "because", "task", "goal", "solution"];
 const SCRIPT_KEYS: [&str; 19] = [
     "kind",
     "level",
@@ -35,16 +34,7 @@ const SCRIPT_KEYS: [&str; 19] = [
     "allow",
 ];
 /// These keys count only at the very start of a line. Older files can have their words in an indented text.
-const UNINDENTED_KEYS: [&str; 8] = [
-    "logs",
-    "extensions",
-    "priorities",
-    "needs",
-    "source",
-    "moves",
-    "edit",
-    "hide",
-];
+const UNINDENTED_KEYS: [&str; 8] = ["logs", "extensions", "priorities", "needs", "source", "moves", "edit", "hide"];
 /// Likewise, but a learner reads their text.
 const UNINDENTED_TEXT_KEYS: [&str; 2] = ["hold", "hint"];
 
@@ -92,9 +82,7 @@ pub fn text_of(bytes: &[u8]) -> String {
         String::from_utf16_lossy(&units)
     };
     let narrow = |byte: &u8| {
-        let special = byte
-            .checked_sub(0x80)
-            .and_then(|position| WINDOWS.chars().nth(position.into()));
+        let special = byte.checked_sub(0x80).and_then(|position| WINDOWS.chars().nth(position.into()));
         special.unwrap_or(char::from(*byte))
     };
     match bytes {
@@ -118,15 +106,9 @@ pub(crate) fn split(text: &str) -> Result<Vec<Line>, LessonError> {
         }
         let is_indented = whole.starts_with(char::is_whitespace);
         let keyed = line.split_once(':').and_then(|(key, text)| {
-            let unindented = UNINDENTED_KEYS
-                .into_iter()
-                .chain(UNINDENTED_TEXT_KEYS)
-                .filter(|_| !is_indented);
+            let unindented = UNINDENTED_KEYS.into_iter().chain(UNINDENTED_TEXT_KEYS).filter(|_| !is_indented);
             let mut keys = TEXT_KEYS.into_iter().chain(SCRIPT_KEYS).chain(unindented);
-            Some((
-                keys.find(|known| known.eq_ignore_ascii_case(key.trim()))?,
-                text.trim().to_owned(),
-            ))
+            Some((keys.find(|known| known.eq_ignore_ascii_case(key.trim()))?, text.trim().to_owned()))
         });
         match (keyed, lines.last_mut()) {
             (Some((key, text)), _) => lines.push(Line { number, key, text }),
@@ -162,10 +144,7 @@ pub(crate) fn limit_script(lines: &[Line]) -> Result<(), LessonError> {
             words_in(&line.text)
         };
         if words > SCRIPT_WORDS_MAX {
-            return Err(LessonError::at(
-                line.number,
-                "the script and the braces have more than 10,000 words",
-            ));
+            return Err(LessonError::at(line.number, "the script and the braces have more than 10,000 words"));
         }
     }
     Ok(())
@@ -179,10 +158,7 @@ pub(crate) fn translate(lines: &mut [Line], translation: &str) -> Result<(), Les
         let lacks = || LessonError::at(line.number, "the translation lacks this line");
         line.text = other.ok_or_else(lacks)?.text;
     }
-    translated.next().map_or(Ok(()), |more| {
-        Err(LessonError::at(
-            more.number,
-            "the original lacks this line of the translation",
-        ))
-    })
+    translated
+        .next()
+        .map_or(Ok(()), |more| Err(LessonError::at(more.number, "the original lacks this line of the translation")))
 }

@@ -76,8 +76,7 @@ impl<'a> Member<'a> {
 
     /// Reports whether the link from this member to another one is whole.
     pub(crate) fn reaches(&self, other: NodeId) -> bool {
-        self.node
-            .is_some_and(|node| node.links().all(|(peer, link)| peer != other || !link.cut))
+        self.node.is_some_and(|node| node.links().all(|(peer, link)| peer != other || !link.cut))
     }
 }
 
@@ -102,9 +101,7 @@ impl<'a> Moment<'a> {
     /// Returns the nodes that are voters or learners.
     pub(crate) fn in_cluster(&self) -> impl Iterator<Item = &Member<'a>> {
         let configuration = self.configuration();
-        self.members
-            .iter()
-            .filter(move |one| configuration.standing(one.id) != Standing::Outside)
+        self.members.iter().filter(move |one| configuration.standing(one.id) != Standing::Outside)
     }
 
     /// Reports whether a node was a member and is none now. A new node is outside too, until the leader hears of it.
@@ -121,10 +118,7 @@ impl<'a> Moment<'a> {
 
     /// Returns the edits that the nodes follow.
     pub(crate) fn edits(&self) -> Edits {
-        let mut all = self
-            .members
-            .iter()
-            .filter_map(|member| Some(member.node?.core().edits()));
+        let mut all = self.members.iter().filter_map(|member| Some(member.node?.core().edits()));
         all.find(|edits| !edits.is_empty()).cloned().unwrap_or_default()
     }
 
@@ -141,8 +135,7 @@ impl<'a> Moment<'a> {
 
     /// Reports whether the nodes that fit are a majority; in a joint configuration, of the old and of the new voters.
     pub(crate) fn is_majority(&self, fits: impl Fn(&Member) -> bool) -> bool {
-        self.configuration()
-            .is_majority(|id| self.member(id).is_some_and(&fits))
+        self.configuration().is_majority(|id| self.member(id).is_some_and(&fits))
     }
 
     /// Returns the running leader with the highest term.
@@ -157,8 +150,7 @@ impl<'a> Moment<'a> {
         let helps = |other: &Member| {
             other.is_awake() && other.term() == leader.term() && other.reaches(leader.id) && leader.reaches(other.id)
         };
-        self.is_majority(|other| helps(other) && !other.is_rejoining())
-            .then_some(leader)
+        self.is_majority(|other| helps(other) && !other.is_rejoining()).then_some(leader)
     }
 
     /// Returns all harm that the answers and the queue of the leader show, the most telling first.
@@ -192,9 +184,7 @@ impl<'a> Moment<'a> {
             side.iter().all(|from| side.iter().all(|to| !is_cut(*from, *to)))
                 && self.is_majority(|one| side.contains(&one.id) && !one.is_rejoining())
         };
-        let mut places = ids
-            .iter()
-            .filter(|id| self.past.beside.is_none_or(|beside| beside == **id));
+        let mut places = ids.iter().filter(|id| self.past.beside.is_none_or(|beside| beside == **id));
         self.past.calls.back().is_some_and(|call| call.ended.is_none()) && places.any(is_whole_majority)
     }
 
@@ -207,9 +197,7 @@ impl<'a> Moment<'a> {
     /// Returns the running node that has applied most entries.
     pub(crate) fn furthest(&self) -> Option<&'a Node> {
         let running = self.members.iter().filter(|member| member.runs);
-        running
-            .filter_map(|member| member.node)
-            .max_by_key(|node| node.view().last_applied)
+        running.filter_map(|member| member.node).max_by_key(|node| node.view().last_applied)
     }
 }
 
@@ -296,11 +284,7 @@ impl Past {
 
     /// Notes the nodes that lead already, if the events begin in the middle of a run.
     pub fn begin_with<'a>(&mut self, running: impl IntoIterator<Item = &'a Node>) {
-        for view in running
-            .into_iter()
-            .map(Node::view)
-            .filter(|view| view.role == Role::Leader)
-        {
+        for view in running.into_iter().map(Node::view).filter(|view| view.role == Role::Leader) {
             self.note_leader(view.id, view.term);
         }
     }
@@ -348,10 +332,7 @@ impl Past {
         match reported {
             NodeEvent::Raft(event) => self.note_decision(node, event),
             NodeEvent::Requested { operation: Some(_), .. } => self.add(node, Counted::ReceivedOperation),
-            NodeEvent::Replied {
-                reply: Reply::Answered(_),
-                ..
-            } => self.add(node, Counted::AnsweredClient),
+            NodeEvent::Replied { reply: Reply::Answered(_), .. } => self.add(node, Counted::AnsweredClient),
             _ => {}
         }
     }
@@ -387,20 +368,14 @@ impl Past {
             Event::AppendRefused { .. } => Counted::RefusedAppend,
             Event::Backtracked { .. } => Counted::RetriedAppend,
             Event::Truncated { .. } => Counted::DroppedEntries,
-            Event::CommitHeld {
-                reason: CommitHold::OlderTerm { .. },
-                ..
-            } => Counted::HeldOlderEntry,
+            Event::CommitHeld { reason: CommitHold::OlderTerm { .. }, .. } => Counted::HeldOlderEntry,
             Event::SnapshotTaken { .. } => Counted::TookSnapshot,
             Event::SnapshotNeeded { .. } => Counted::SentSnapshot,
             Event::SnapshotInstalled { .. } => Counted::InstalledSnapshot,
             Event::ReadStarted { .. } => Counted::StartedRead,
             Event::ReadConfirmed { .. } => Counted::ConfirmedRead,
             Event::BecamePreCandidate { .. } => Counted::AskedForPreVotes,
-            Event::Leadership(LeadershipEvent::PreVoteAnswered {
-                candidate,
-                refusal: Some(reason),
-            }) => {
+            Event::Leadership(LeadershipEvent::PreVoteAnswered { candidate, refusal: Some(reason) }) => {
                 self.note_refusal(node, candidate, reason);
                 Counted::RefusedPreVote
             }

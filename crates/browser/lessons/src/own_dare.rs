@@ -23,12 +23,7 @@ pub fn file_of_dare(dare: &OwnDare, translate: &dyn Fn(&str) -> String) -> Strin
     let (heading, mut change, is_about_snapshots) = match &dare.change {
         ChangeOfRaft::Edits(edits) => (
             "With your edit".to_owned(),
-            Vec::from_iter(
-                edits
-                    .all()
-                    .iter()
-                    .map(|edit| format!("edit: {}", trace::edits::text(edit))),
-            ),
+            Vec::from_iter(edits.all().iter().map(|edit| format!("edit: {}", trace::edits::text(edit)))),
             edits.of(Line::KeepsLog).is_some(),
         ),
         ChangeOfRaft::Without(rule) => (
@@ -41,11 +36,7 @@ pub fn file_of_dare(dare: &OwnDare, translate: &dyn Fn(&str) -> String) -> Strin
         change.push(format!("do: slow the disk of node {nodes} to {SLOW_DISK_MS} ms"));
     }
     let means = dare.change.dare_means().unwrap_or(DareMeans::Ordinary);
-    let mut goal = if dare.is_stuck {
-        Goal::stall(stall_seconds(&dare.change))
-    } else {
-        Goal::harm(nodes)
-    };
+    let mut goal = if dare.is_stuck { Goal::stall(stall_seconds(&dare.change)) } else { Goal::harm(nodes) };
     let (extensions, allowed, hints) = extras(means);
     goal.hints = hints.unwrap_or(goal.hints);
     let task = [
@@ -53,11 +44,7 @@ pub fn file_of_dare(dare: &OwnDare, translate: &dyn Fn(&str) -> String) -> Strin
         &goal.task,
         "This position may not allow that.",
     ];
-    let snapshots = if is_about_snapshots {
-        FEW_ENTRIES
-    } else {
-        COMPACT_AFTER_ENTRIES
-    };
+    let snapshots = if is_about_snapshots { FEW_ENTRIES } else { COMPACT_AFTER_ENTRIES };
     let values = [
         ("$title", translate("Try it yourself")),
         ("$nodes", nodes.to_string()),
@@ -73,14 +60,9 @@ pub fn file_of_dare(dare: &OwnDare, translate: &dyn Fn(&str) -> String) -> Strin
         ("$waits", translate("Time waits.")),
         ("$first_hint", translate(goal.hints[0])),
         ("$second_hint", translate(goal.hints[1])),
-        (
-            "$say",
-            translate("You have done it. What does Raft itself make of the same moves?"),
-        ),
+        ("$say", translate("You have done it. What does Raft itself make of the same moves?")),
     ];
-    values
-        .iter()
-        .fold(TEMPLATE.to_owned(), |file, (name, value)| file.replace(name, value))
+    values.iter().fold(TEMPLATE.to_owned(), |file, (name, value)| file.replace(name, value))
 }
 
 /// Returns the extensions, the further moves and the hints of a dare that needs these means.
@@ -96,18 +78,11 @@ fn extras(means: DareMeans) -> (&'static str, &'static str, Option<[&'static str
                 "Crash the leader, let another node win, and ask for the size. Do not push.",
             ],
         ),
-        DareMeans::Transfer => (
-            "none",
-            ", transfer",
-            [ON_CARD, "Cut a follower off, make it leader, and then push."],
-        ),
+        DareMeans::Transfer => ("none", ", transfer", [ON_CARD, "Cut a follower off, make it leader, and then push."]),
         DareMeans::Members => (
             "change_members",
             ", members",
-            [
-                ON_CARD,
-                "Change the members, also while some nodes are down or cut off. Then push.",
-            ],
+            [ON_CARD, "Change the members, also while some nodes are down or cut off. Then push."],
         ),
         DareMeans::Wipe => (
             "change_members, rejoin_as_learner",
@@ -166,7 +141,5 @@ fn stall_seconds(change: &ChangeOfRaft) -> u64 {
     if let ChangeOfRaft::Edits(edits) = change {
         settings.edits = edits.clone();
     }
-    (STALL_TIMEOUTS * settings.longest_timeout().0)
-        .div_ceil(1_000_000)
-        .min(STALL_SECONDS_MAX)
+    (STALL_TIMEOUTS * settings.longest_timeout().0).div_ceil(1_000_000).min(STALL_SECONDS_MAX)
 }

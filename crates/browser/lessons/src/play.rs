@@ -87,15 +87,8 @@ pub struct Reply {
 /// The run contradicts a line: a condition never holds, a name names nothing, or another answer is right.
 pub fn play(lesson: &Lesson, stage: &mut dyn Stage) -> Result<Played, LessonError> {
     let mut player = Player::new(stage, Names::default());
-    let steps = lesson
-        .steps
-        .iter()
-        .map(|step| player.step(step))
-        .collect::<Result<_, _>>()?;
-    Ok(Played {
-        steps,
-        names: player.names,
-    })
+    let steps = lesson.steps.iter().map(|step| player.step(step)).collect::<Result<_, _>>()?;
+    Ok(Played { steps, names: player.names })
 }
 
 pub(crate) struct Player<'a> {
@@ -107,21 +100,13 @@ pub(crate) struct Player<'a> {
 
 impl<'a> Player<'a> {
     pub(crate) fn new(stage: &'a mut dyn Stage, names: Names) -> Player<'a> {
-        Player {
-            stage,
-            names,
-            stopped_at: None,
-        }
+        Player { stage, names, stopped_at: None }
     }
 
     fn step(&mut self, step: &Step) -> Result<PlayedStep, LessonError> {
         let mut played = self.run(&step.script)?;
         if step.task.is_none() {
-            played.captions = step
-                .captions
-                .iter()
-                .map(|text| self.fill(text))
-                .collect::<Result<_, _>>()?;
+            played.captions = step.captions.iter().map(|text| self.fill(text)).collect::<Result<_, _>>()?;
         }
         match (&mut played.asked, &step.expected) {
             (Some(asked), Some(Expected::Choice(choices))) => {
@@ -139,14 +124,10 @@ impl<'a> Player<'a> {
 
     /// Carries out instructions.
     pub(crate) fn run(&mut self, script: &Script) -> Result<PlayedStep, LessonError> {
-        let mut played = PlayedStep {
-            from: self.stage.now(),
-            ..PlayedStep::default()
-        };
+        let mut played = PlayedStep { from: self.stage.now(), ..PlayedStep::default() };
         self.stage.mark();
         for (line, instruction) in script {
-            self.follow(instruction, &mut played)
-                .map_err(|why| LessonError::at(*line, why))?;
+            self.follow(instruction, &mut played).map_err(|why| LessonError::at(*line, why))?;
         }
         played.at = self.stage.now();
         played.features = self.stage.moment().features();
@@ -166,8 +147,7 @@ impl<'a> Player<'a> {
             }
             Instruction::Edit(edits) => {
                 self.leave_stop();
-                self.stage
-                    .act(&UserAction::Simulate(SimulatedFault::Edit(edits.clone())))?;
+                self.stage.act(&UserAction::Simulate(SimulatedFault::Edit(edits.clone())))?;
             }
             Instruction::Wait(condition) => self.wait(condition, now + WAIT_MAX)?,
             Instruction::Check(condition) => self.wait(condition, now + condition.lasts)?,
@@ -211,16 +191,8 @@ impl<'a> Player<'a> {
         let (from, mut holding) = (self.stage.now(), Holding::default());
         while !holding.is_met(condition, &self.stage.moment(), &self.names) {
             if !self.stage.advance(until) {
-                let end = if self.stage.now() < until {
-                    ", where the run ends or reaches a limit"
-                } else {
-                    ""
-                };
-                return Err(format!(
-                    "“{}” does not hold between {from} and {}{end}",
-                    condition.text,
-                    self.stage.now()
-                ));
+                let end = if self.stage.now() < until { ", where the run ends or reaches a limit" } else { "" };
+                return Err(format!("“{}” does not hold between {from} and {}{end}", condition.text, self.stage.now()));
             }
         }
         Ok(())
@@ -228,10 +200,9 @@ impl<'a> Player<'a> {
 
     fn value(&self, phrase: &Phrase) -> Result<Value, String> {
         match phrase.value(&self.stage.moment(), &self.names) {
-            Value::Missing => Err(format!(
-                "this names something that does not exist or is impossible at {}",
-                self.stage.now()
-            )),
+            Value::Missing => {
+                Err(format!("this names something that does not exist or is impossible at {}", self.stage.now()))
+            }
             value => Ok(value),
         }
     }
@@ -243,33 +214,19 @@ impl<'a> Player<'a> {
     fn judge_choice(&self, choice: &Choice) -> Result<(String, Reply), LessonError> {
         let is_right = choice.condition.is_true(&self.stage.moment(), &self.names);
         if is_right != choice.is_right {
-            let why = if is_right {
-                "in the run, this choice is right"
-            } else {
-                "in the run, this choice is wrong"
-            };
+            let why = if is_right { "in the run, this choice is right" } else { "in the run, this choice is wrong" };
             return Err(LessonError::at(choice.text.line, why));
         }
         let because = choice.because.as_ref().map(|text| self.fill(text)).transpose()?;
         let is_unexplained = !is_right && because.is_none();
         let fact = is_unexplained.then(|| format!("That would have needed “{}”.", choice.condition.text));
-        Ok((
-            self.fill(&choice.text)?,
-            Reply {
-                is_right,
-                because,
-                facts: Vec::from_iter(fact),
-            },
-        ))
+        Ok((self.fill(&choice.text)?, Reply { is_right, because, facts: Vec::from_iter(fact) }))
     }
 
     fn judge_nodes(&self, right: &[NodeId], because: Option<&Caption>) -> Result<Answers, LessonError> {
         let (moment, mut names) = (self.stage.moment(), self.names.clone());
         let reply = |member: &Member| {
-            let mut reply = Reply {
-                is_right: right.contains(&member.id),
-                ..Reply::default()
-            };
+            let mut reply = Reply { is_right: right.contains(&member.id), ..Reply::default() };
             if !reply.is_right {
                 names.0.insert(GUESS.to_owned(), Value::Nodes(vec![member.id]));
                 reply.because = because.map(|text| fill(text, self.stage, &names)).transpose()?;
@@ -277,12 +234,7 @@ impl<'a> Player<'a> {
             }
             Ok((member.id, reply))
         };
-        moment
-            .members
-            .iter()
-            .map(reply)
-            .collect::<Result<_, _>>()
-            .map(Answers::Nodes)
+        moment.members.iter().map(reply).collect::<Result<_, _>>().map(Answers::Nodes)
     }
 }
 
@@ -290,9 +242,8 @@ impl<'a> Player<'a> {
 pub(crate) fn fill(caption: &Caption, stage: &dyn Stage, names: &Names) -> Result<String, LessonError> {
     match caption.fill(&stage.moment(), names) {
         (text, None) => Ok(text),
-        (_, Some(phrase)) => Err(LessonError::at(
-            caption.line,
-            format!("“{phrase}” does not exist at {}", stage.now()),
-        )),
+        (_, Some(phrase)) => {
+            Err(LessonError::at(caption.line, format!("“{phrase}” does not exist at {}", stage.now())))
+        }
     }
 }

@@ -29,10 +29,7 @@ pub(crate) fn why_not(moment: &Moment, member: &Member, right: &[NodeId]) -> Vec
         } else {
             format!("{id} would have needed to ask for votes first, but its timer did not run out.")
         };
-        return [first]
-            .into_iter()
-            .chain(vote.map(|other| format!("It voted for {other}.")))
-            .collect();
+        return [first].into_iter().chain(vote.map(|other| format!("It voted for {other}."))).collect();
     };
     let refusal = past.refusals.get(&id).map(|(voter, reason)| match reason {
         VoteRefusal::LogBehind { .. } => format!("{voter} refused, because its own log is newer."),

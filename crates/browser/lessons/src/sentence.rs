@@ -13,9 +13,8 @@ use crate::words::{Form, INPUTS, Input, NUMBERED_NODES, PhraseKind, patterns};
 
 /// The most words in a sentence. The time to parse one grows with the third power of its length.
 const WORDS_MAX: usize = 40;
-const NUMBER_WORDS: [&str; 11] = [
-    "zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten",
-];
+const NUMBER_WORDS: [&str; 11] =
+    ["zero", "one", "two", "three", "four", "five", "six", "seven", "eight", "nine", "ten"];
 
 /// The names that a script has introduced so far, and the kind of phrase that each stands for.
 pub(crate) type Declared = BTreeMap<String, PhraseKind>;
@@ -46,9 +45,7 @@ impl Phrase {
             declared,
             known: BTreeMap::new(),
         };
-        let parsed = parts
-            .iter()
-            .find_map(|part| Some((*part, parser.phrase(*part, 0, words.len())?)));
+        let parsed = parts.iter().find_map(|part| Some((*part, parser.phrase(*part, 0, words.len())?)));
         parsed.ok_or_else(|| match words.iter().find(|word| !is_known(word, declared)) {
             Some(word) => format!("“{word}” is neither a word of scripts nor a name from an earlier line"),
             None => format!("“{text}” fits no pattern for such a line; docs/reference/lesson-vocabulary.md lists them"),
@@ -155,11 +152,8 @@ impl Holding {
 
     /// Looks at the next instant of a run. Returns whether the condition has been true for as long as it demands.
     pub fn is_met(&mut self, condition: &Condition, moment: &Moment, names: &Names) -> bool {
-        self.since = condition
-            .is_true(moment, names)
-            .then(|| self.since.unwrap_or(moment.at));
-        self.since
-            .is_some_and(|since| moment.at.since(since) >= condition.lasts)
+        self.since = condition.is_true(moment, names).then(|| self.since.unwrap_or(moment.at));
+        self.since.is_some_and(|since| moment.at.since(since) >= condition.lasts)
     }
 }
 
@@ -183,12 +177,7 @@ impl Caption {
             let (inside, rest) = rest.split_once('}').ok_or("a brace is not closed")?;
             let (_, phrase) = Phrase::parse(
                 inside,
-                &[
-                    PhraseKind::Number,
-                    PhraseKind::Nodes,
-                    PhraseKind::Entry,
-                    PhraseKind::Numbers,
-                ],
+                &[PhraseKind::Number, PhraseKind::Nodes, PhraseKind::Entry, PhraseKind::Numbers],
                 declared,
             )?;
             pieces.push((before.to_owned(), Some((inside.to_owned(), phrase))));
@@ -322,16 +311,8 @@ mod tests {
         let inputs = [Input::Verdict, Input::EveryInstant, Input::AnsweredWrites];
         for (text, reads, nodes) in [
             ("Node 9 leads.", [false, false, false], &[9][..]),
-            (
-                "node 2 times out next and not all guarantees hold",
-                [true, true, false],
-                &[2],
-            ),
-            (
-                "an answered push is lost or a node follows nodes 1, 6",
-                [false, false, true],
-                &[1, 6],
-            ),
+            ("node 2 times out next and not all guarantees hold", [true, true, false], &[2]),
+            ("an answered push is lost or a node follows nodes 1, 6", [false, false, true], &[1, 6]),
         ] {
             let condition: Condition = text.parse().unwrap();
             assert_eq!(inputs.map(|input| condition.reads(input)), reads, "{text}");

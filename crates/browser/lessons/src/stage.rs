@@ -59,11 +59,7 @@ pub trait Stage {
 impl Setup {
     /// Returns basic Raft with these logs on its disks.
     pub fn of(logs: GivenLogs) -> Setup {
-        Setup {
-            nodes: logs.nodes.len() as u8,
-            logs,
-            ..Setup::default()
-        }
+        Setup { nodes: logs.nodes.len() as u8, logs, ..Setup::default() }
     }
 
     /// Returns the founders.
@@ -103,11 +99,7 @@ impl Setup {
             }
             let booted = Node::boot(config, [&file, &[]], at, &mut NodeOutbox::default());
             let starts_as = booted.ok().map(|(node, _)| node.save());
-            NodeSegment {
-                node: id,
-                boot: 0,
-                segment: TapeSegment::Down { at, starts_as },
-            }
+            NodeSegment { node: id, boot: 0, segment: TapeSegment::Down { at, starts_as } }
         };
         self.members().into_iter().map(disk).collect()
     }
@@ -164,9 +156,7 @@ impl Simulation {
 
     /// Carries out all events up to an instant, and checks them.
     fn finish_instant(&mut self, at: Instant) {
-        self.world
-            .run_until(at, |world| world.events() >= EVENTS_MAX)
-            .expect(OWN_RUN);
+        self.world.run_until(at, |world| world.events() >= EVENTS_MAX).expect(OWN_RUN);
         let mut changed_disks = Vec::new();
         for NodeSegment { node, boot, segment } in self.world.take_segments() {
             changed_disks.extend(matches!(segment, TapeSegment::Down { .. }).then_some(node));
@@ -186,19 +176,14 @@ impl Simulation {
             self.checked.judge_calls(&mut note);
         }
         for id in changed_disks {
-            self.disks
-                .extend(self.checked.tape.disk(id, at).map(|disk| (id, disk.starts_as)));
+            self.disks.extend(self.checked.tape.disk(id, at).map(|disk| (id, disk.starts_as)));
         }
     }
 
     /// Notes an event of the step that was replayed last.
     fn note_step(&mut self, event: &RunEvent) {
         self.past.note(event);
-        let RunEventKind::Reported {
-            node: id,
-            event: NodeEvent::Raft(decision),
-        } = &event.what
-        else {
+        let RunEventKind::Reported { node: id, event: NodeEvent::Raft(decision) } = &event.what else {
             return;
         };
         match (decision, self.checked.tape.node(*id)) {
@@ -208,10 +193,7 @@ impl Simulation {
             }
             _ => return,
         }
-        self.past.conflict = self
-            .past
-            .conflict
-            .or(self.evidence.found().first().map(|(_, harm)| *harm));
+        self.past.conflict = self.past.conflict.or(self.evidence.found().first().map(|(_, harm)| *harm));
     }
 }
 
@@ -223,17 +205,9 @@ impl Stage for Simulation {
     fn moment(&self) -> Moment<'_> {
         let member = |id| {
             let running = self.world.nodes().find(|node| node.view().id == id);
-            Member {
-                id,
-                runs: running.is_some(),
-                node: running.or(self.disks.get(&id)),
-            }
+            Member { id, runs: running.is_some(), node: running.or(self.disks.get(&id)) }
         };
-        Moment {
-            at: self.now(),
-            members: self.checked.tape.members().map(member).collect(),
-            past: &self.past,
-        }
+        Moment { at: self.now(), members: self.checked.tape.members().map(member).collect(), past: &self.past }
     }
 
     fn mark(&mut self) {

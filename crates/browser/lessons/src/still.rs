@@ -20,9 +20,7 @@ use crate::stage::{Simulation, Stage};
 pub fn still_of(lesson: &Lesson) -> Result<Still, LessonError> {
     let mut first = Simulation::new(&lesson.setup);
     let steps = play(lesson, &mut first)?.steps;
-    let stops = steps
-        .iter()
-        .flat_map(|step| step.asked.iter().map(|it| it.at).chain([step.at]));
+    let stops = steps.iter().flat_map(|step| step.asked.iter().map(|it| it.at).chain([step.at]));
     let (mut stops, mut actions) = (BTreeSet::from_iter(stops), first.actions().to_vec());
     if lesson.is_dare() {
         let solved = Attempt::solved(lesson, lesson.setup.seed)?;
@@ -54,9 +52,7 @@ fn still_at(moment: &Moment<'_>) -> Still {
             role: member.view().filter(|_| member.runs).map(|view| view.role),
             term: member.term(),
             cut: member.node.map(Node::cut_outbound).unwrap_or_default(),
-            log: (end.saturating_sub(STILL_ENTRIES_MAX as u64) + 1..=end)
-                .map(entry)
-                .collect(),
+            log: (end.saturating_sub(STILL_ENTRIES_MAX as u64) + 1..=end).map(entry).collect(),
         }
     };
     Still(moment.members.iter().map(node).collect())

@@ -53,10 +53,9 @@ impl WhichEntry {
         let Some(view) = member.view() else { return Vec::new() };
         let (index, is_there) = match *self {
             WhichEntry::At(index) => (index, index > LogIndex::ZERO && index <= view.last_index()),
-            WhichEntry::Exactly(index, term) => (
-                index,
-                index < view.snapshot_index() || member.term_at(index) == Some(term),
-            ),
+            WhichEntry::Exactly(index, term) => {
+                (index, index < view.snapshot_index() || member.term_at(index) == Some(term))
+            }
             WhichEntry::With(ref wanted) => {
                 let entries = (view.snapshot_index().0 + 1..).map(LogIndex).zip(view.log);
                 let found = entries.filter(
@@ -103,43 +102,23 @@ impl Value {
     }
 
     pub(crate) fn number(&self) -> Option<u64> {
-        if let Value::Number(number) = self {
-            Some(*number)
-        } else {
-            None
-        }
+        if let Value::Number(number) = self { Some(*number) } else { None }
     }
 
     pub(crate) fn numbers(&self) -> Option<&[i64]> {
-        if let Value::Numbers(numbers) = self {
-            Some(numbers)
-        } else {
-            None
-        }
+        if let Value::Numbers(numbers) = self { Some(numbers) } else { None }
     }
 
     pub(crate) fn entry(&self) -> Option<&WhichEntry> {
-        if let Value::Entry(entry) = self {
-            Some(entry)
-        } else {
-            None
-        }
+        if let Value::Entry(entry) = self { Some(entry) } else { None }
     }
 
     pub(crate) fn operation(&self) -> Option<Operation> {
-        if let Value::Operation(operation) = self {
-            Some(operation.clone())
-        } else {
-            None
-        }
+        if let Value::Operation(operation) = self { Some(operation.clone()) } else { None }
     }
 
     pub(crate) fn messages(&self) -> &[(NodeId, MessageId)] {
-        if let Value::Messages(messages) = self {
-            messages
-        } else {
-            &[]
-        }
+        if let Value::Messages(messages) = self { messages } else { &[] }
     }
 
     /// Reports whether a count such as "at least two" includes this number.
@@ -160,19 +139,11 @@ impl Value {
     }
 
     pub(crate) fn rule(&self) -> Option<Rule> {
-        if let Value::Rule(rule) = self {
-            Some(*rule)
-        } else {
-            None
-        }
+        if let Value::Rule(rule) = self { Some(*rule) } else { None }
     }
 
     pub(crate) fn feature(&self) -> Option<Feature> {
-        if let Value::Feature(feature) = self {
-            Some(*feature)
-        } else {
-            None
-        }
+        if let Value::Feature(feature) = self { Some(*feature) } else { None }
     }
 
     /// Returns the value as a caption shows it: in numbers only, so that it fits every language.
@@ -181,18 +152,12 @@ impl Value {
             Value::Nodes(nodes) => nodes.iter().map(|node| node.0.to_string()).collect(),
             Value::Numbers(numbers) => {
                 let shown = numbers.iter().take(ITEMS_SHOWN_MAX).map(i64::to_string);
-                shown
-                    .chain((numbers.len() > ITEMS_SHOWN_MAX).then(|| "…".to_owned()))
-                    .collect()
+                shown.chain((numbers.len() > ITEMS_SHOWN_MAX).then(|| "…".to_owned())).collect()
             }
             Value::Number(number) => vec![number.to_string()],
             Value::Entry(entry) => vec![entry.index(moment)?.to_string()],
             _ => return None,
         };
-        Some(if numbers.is_empty() {
-            "–".to_owned()
-        } else {
-            numbers.join(", ")
-        })
+        Some(if numbers.is_empty() { "–".to_owned() } else { numbers.join(", ") })
     }
 }

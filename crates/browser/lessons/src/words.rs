@@ -98,9 +98,7 @@ impl PhraseKind {
 
 /// Returns every pattern of the vocabulary, after the name of its kind of phrase.
 pub fn patterns() -> impl Iterator<Item = (&'static str, &'static str)> {
-    PARTS
-        .into_iter()
-        .flat_map(|(_, name, forms)| forms.iter().map(move |(pattern, _)| (name, *pattern)))
+    PARTS.into_iter().flat_map(|(_, name, forms)| forms.iter().map(move |(pattern, _)| (name, *pattern)))
 }
 
 #[cfg(test)]

@@ -38,9 +38,7 @@ impl GivenNode {
 
     /// Returns the letters and digits of the name, in lower case. They tell the nodes apart.
     pub fn short_name(&self) -> String {
-        self.name
-            .to_lowercase()
-            .replace(|sign: char| !sign.is_alphanumeric(), "")
+        self.name.to_lowercase().replace(|sign: char| !sign.is_alphanumeric(), "")
     }
 }
 

@@ -34,22 +34,13 @@ pub enum Harm {
     /// The push of the item was confirmed and no pop can have taken it, but the queue of this leader lacks it.
     Lost { item: i64, leader: NodeId },
     /// The queue of this leader has the item more often than it was `pushed`, less the times that it was `popped`.
-    Surplus {
-        item: i64,
-        pushed: usize,
-        popped: usize,
-        leader: NodeId,
-    },
+    Surplus { item: i64, pushed: usize, popped: usize, leader: NodeId },
     /// The checkers have found no order of the calls that explains their answers.
     Unexplained,
     /// Two nodes have won the same term.
     TwoLeaders { term: Term, first: NodeId, second: NodeId },
     /// Entries of different terms were committed at one index, by two nodes or by one.
-    TwoCommits {
-        index: LogIndex,
-        first: NodeId,
-        second: NodeId,
-    },
+    TwoCommits { index: LogIndex, first: NodeId, second: NodeId },
 }
 
 /// A call, as its client knows it.
@@ -115,10 +106,7 @@ impl Harm {
 
     /// Reports whether it fulfils the condition “the client is harmed” of lessons.
     pub fn harms_client(self) -> bool {
-        matches!(
-            self,
-            Harm::Lost { .. } | Harm::Surplus { .. } | Harm::Twice { .. } | Harm::Differ
-        )
+        matches!(self, Harm::Lost { .. } | Harm::Surplus { .. } | Harm::Twice { .. } | Harm::Differ)
     }
 
     /// Reports whether it is a conflict between nodes, which a client need not have noticed.
@@ -180,12 +168,7 @@ impl fmt::Display for Harm {
             Harm::Lost { item, leader } => {
                 format!("{item} was confirmed, but the queue of the leader, {leader}, lacks it.")
             }
-            Harm::Surplus {
-                item,
-                pushed,
-                popped,
-                leader,
-            } => match (pushed, popped) {
+            Harm::Surplus { item, pushed, popped, leader } => match (pushed, popped) {
                 (1, 0) => format!("{item} was pushed once, but the queue of {leader} has it more than once."),
                 (1, _) => format!("{item} was pushed once and popped, but the queue of {leader} still has it."),
                 _ => format!("The queue of {leader} has {item} more often than the pushes and pops allow."),

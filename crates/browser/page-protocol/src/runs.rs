@@ -76,10 +76,7 @@ impl ShownNode {
             runs: false,
             status: None,
             committed: LogIndex::ZERO,
-            log: LogPatch {
-                from: LogIndex(1),
-                entries: Vec::new(),
-            },
+            log: LogPatch { from: LogIndex(1), entries: Vec::new() },
             queues: QueuesSummary::default(),
             cut: Vec::new(),
             links: Vec::new(),

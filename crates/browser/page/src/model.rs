@@ -138,10 +138,7 @@ impl Model {
         let mut model = Model {
             wall_ms,
             now: Instant(0),
-            clock: Clock::new(ClockSetting {
-                rate: settings.rate,
-                ..ClockSetting::starting_at(wall_ms)
-            }),
+            clock: Clock::new(ClockSetting { rate: settings.rate, ..ClockSetting::starting_at(wall_ms) }),
             is_stopped: false,
             alarms: Alarms::default(),
             build: opening.build,

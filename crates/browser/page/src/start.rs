@@ -42,9 +42,7 @@ async fn open() -> Result<(), String> {
     let found = cluster_slot::find_epoch(home.root(settings.nodes)).await;
     home.epoch = found.clone().unwrap_or_default();
     let last_stored = cluster_slot::last_stored_node(&home, settings.nodes).await;
-    let root_without_logs = home
-        .root(settings.nodes)
-        .filter(|_| found.is_ok() && last_stored.is_none());
+    let root_without_logs = home.root(settings.nodes).filter(|_| found.is_ok() && last_stored.is_none());
     let missed = root_without_logs.and_then(|root| previous_page::missed_logs(&root));
     let is_recorded = !stored_settings::address_says("record", "no");
     let opening = Opening {

@@ -28,9 +28,7 @@ fn main() {
     let (mut clients, mut operations) = (Teller::default(), 0_usize);
     println!("minute  operations  resident MB  told");
     for tenth in 1..=u64::from(minutes) * 600 {
-        world
-            .run_until(Instant(tenth * 100_000), |_| false)
-            .expect("no guarantee is broken");
+        world.run_until(Instant(tenth * 100_000), |_| false).expect("no guarantee is broken");
         let asked = clients.take(world.history());
         let returned = |it: &&(Instant, u16, ClientEvent)| matches!(it.2, ClientEvent::Returned(_));
         operations += asked.iter().filter(returned).count();

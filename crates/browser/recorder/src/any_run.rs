@@ -62,10 +62,7 @@ impl AnyRun {
                 let summaries = nodes.map(|(id, node)| {
                     let (name, view) = (id.to_string(), node.as_ref().map(|node| node.view()));
                     let Some(view) = view else {
-                        return NodeSummary {
-                            name,
-                            ..NodeSummary::default()
-                        };
+                        return NodeSummary { name, ..NodeSummary::default() };
                     };
                     let terms = view.log.iter().map(|entry| Some(entry.term.0));
                     NodeSummary {
@@ -80,20 +77,13 @@ impl AnyRun {
             }
             AnyRun::Observed(run) => {
                 let mut cursor = Cursor::default();
-                let summaries = run
-                    .nodes
-                    .iter()
-                    .zip(cursor.at(run, at_us))
-                    .map(|(node, state)| NodeSummary {
-                        name: node.name.clone(),
-                        role: state.role,
-                        term: state.term,
-                        commit: state.commit,
-                        entries: state
-                            .entries_from(0)
-                            .map(|(index, entry)| (index, entry.term))
-                            .collect(),
-                    });
+                let summaries = run.nodes.iter().zip(cursor.at(run, at_us)).map(|(node, state)| NodeSummary {
+                    name: node.name.clone(),
+                    role: state.role,
+                    term: state.term,
+                    commit: state.commit,
+                    entries: state.entries_from(0).map(|(index, entry)| (index, entry.term)).collect(),
+                });
                 summaries.collect()
             }
         }
@@ -132,10 +122,7 @@ fn judgement_of(verdict: &page_protocol::Verdict, guarantee: Guarantee) -> Judge
     let violation = verdict.violation.as_ref();
     let mut found = violation.into_iter().chain(&verdict.violating_steps);
     let own = found.find(|it| it.guarantee == guarantee);
-    let unjudged = verdict
-        .calls_unjudged
-        .as_ref()
-        .filter(|_| guarantee == Guarantee::Linearizable);
+    let unjudged = verdict.calls_unjudged.as_ref().filter(|_| guarantee == Guarantee::Linearizable);
     let (answer, text) = match (own, verdict.unjudged.as_ref().or(unjudged)) {
         (Some(own), _) => (Verdict::Broken, own.to_string()),
         (None, Some(why)) => (Verdict::Unknown, why.clone()),
@@ -144,15 +131,6 @@ fn judgement_of(verdict: &page_protocol::Verdict, guarantee: Guarantee) -> Judge
         }
         (None, None) => (Verdict::Held, String::new()),
     };
-    let finding = own.map(|own| Finding {
-        at_us: own.at.0 as i64,
-        node: None,
-        lines: Vec::new(),
-    });
-    Judgement {
-        guarantee,
-        verdict: answer,
-        text,
-        finding,
-    }
+    let finding = own.map(|own| Finding { at_us: own.at.0 as i64, node: None, lines: Vec::new() });
+    Judgement { guarantee, verdict: answer, text, finding }
 }

@@ -94,16 +94,12 @@ impl Display for ElectionClaim {
                 f.write_str("The recorded part of the run does not have the start of this election.")
             }
             ElectionClaim::Chosen(leader, winner) => {
-                write!(
-                    f,
-                    "{leader} asked {winner} to take over, so no timer decided this election."
-                )
+                write!(f, "{leader} asked {winner} to take over, so no timer decided this election.")
             }
             ElectionClaim::AlsoWon(node, term) => write!(f, "{node} won {term}, too. Raft's rules forbid this."),
-            ElectionClaim::Stood(node, Term(term), got, needed) => write!(
-                f,
-                "{node} was a candidate in term {term}: it needed {needed} votes and got {got}."
-            ),
+            ElectionClaim::Stood(node, Term(term), got, needed) => {
+                write!(f, "{node} was a candidate in term {term}: it needed {needed} votes and got {got}.")
+            }
             ElectionClaim::ReachedNobody => f.write_str("No other node had answered its requests."),
             ElectionClaim::AskedForPreVotes(node) => write!(f, "{node} asked for pre-votes."),
             ElectionClaim::Refused(voter, candidate, reason) => write_refusal(f, voter, candidate, reason),
@@ -125,20 +121,14 @@ fn write_obstacle(f: &mut Formatter<'_>, node: NodeId, obstacle: Obstacle) -> fm
         Obstacle::Led(Term(term)) => write!(f, "{node} still led term {term}, and a leader starts no election."),
         Obstacle::LackedPreVotes => write!(f, "{node} had no majority of pre-votes, so it started no new term."),
         Obstacle::NotChosen => write!(f, "{node} was not asked to take over."),
-        Obstacle::Timer {
-            left,
-            timeout,
-            asked_by,
-        } => match (asked_by, timer_ms(left), timer_ms(timeout)) {
+        Obstacle::Timer { left, timeout, asked_by } => match (asked_by, timer_ms(left), timer_ms(timeout)) {
             (Some(from), 0, _) => write!(f, "{node} got the request of {from} just as its own timer ran out."),
-            (Some(from), left, timeout) => write!(
-                f,
-                "{node} had {left} of {timeout} ms left on its timer when the request of {from} came."
-            ),
-            (None, left, timeout) => write!(
-                f,
-                "{node} had got no request, and had {left} of {timeout} ms left on its timer."
-            ),
+            (Some(from), left, timeout) => {
+                write!(f, "{node} had {left} of {timeout} ms left on its timer when the request of {from} came.")
+            }
+            (None, left, timeout) => {
+                write!(f, "{node} had got no request, and had {left} of {timeout} ms left on its timer.")
+            }
         },
     }
 }
@@ -160,12 +150,9 @@ fn write_refusal(f: &mut Formatter<'_>, voter: NodeId, candidate: NodeId, reason
         VoteRefusal::Rejoining => write!(f, "{voter} said no to {candidate}: it had lost its disk."),
         VoteRefusal::Leading => write!(f, "{voter} said no to {candidate}: it had already won."),
         // Only an edit refuses such a log.
-        VoteRefusal::LogBehind {
-            our_last_term,
-            our_last_index,
-            their_last_term,
-            their_last_index,
-        } if (our_last_term, our_last_index) <= (their_last_term, their_last_index) => {
+        VoteRefusal::LogBehind { our_last_term, our_last_index, their_last_term, their_last_index }
+            if (our_last_term, our_last_index) <= (their_last_term, their_last_index) =>
+        {
             write!(f, "{voter} said no to {candidate}, although its own log was not newer.")
         }
         VoteRefusal::LogBehind { .. } => write!(f, "{voter} said no to {candidate}: its own log was newer."),

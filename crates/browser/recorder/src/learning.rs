@@ -82,10 +82,7 @@ impl Learning {
 
     fn describe(&mut self, recording: &mut Recording, file: LessonFile) {
         let read = open_lesson::read(&file).inspect_err(|why| recording.notify(open_lesson::refusal(&file.name, why)));
-        report(
-            recording,
-            LearnReport::Card(file.name, read.ok().map(|lesson| lesson.about)),
-        );
+        report(recording, LearnReport::Card(file.name, read.ok().map(|lesson| lesson.about)));
     }
 
     fn open_lesson(&mut self, recording: &mut Recording, file: LessonFile, bookmark: Bookmark) {
@@ -115,9 +112,8 @@ impl Learning {
             show_live(recording);
         }
         let preview = self.open.as_ref().filter(|open| open.file.name == PREVIEW);
-        if let Some((run, at)) = preview
-            .map(|open| open.shown_before)
-            .filter(|(run, _)| recording.runs.contains_key(run))
+        if let Some((run, at)) =
+            preview.map(|open| open.shown_before).filter(|(run, _)| recording.runs.contains_key(run))
         {
             recording.show(run);
             recording.look(at);
@@ -175,11 +171,7 @@ impl Learning {
         let Some(asked_at) = open.open_question().map(|asked| asked.at) else {
             return;
         };
-        let answer = if open.awaits_instant() && choice != NO_ANSWER {
-            shown_at.0
-        } else {
-            choice.into()
-        };
+        let answer = if open.awaits_instant() && choice != NO_ANSWER { shown_at.0 } else { choice.into() };
         open.finish_step(answer);
         self.show_step(recording, CueKind::Sequel, asked_at);
     }
@@ -213,8 +205,7 @@ impl Learning {
                 open.run != Some(recording.view.run) || !(is_there || may_move)
             };
             // The learner sees the goal reached before reading about it.
-            open.unseen_goal
-                .take_if(|at| shown_at >= *at || !recording.sends_stories());
+            open.unseen_goal.take_if(|at| shown_at >= *at || !recording.sends_stories());
             let is_on_its_way = recording.is_on_route() || open.unseen_goal.is_some();
             if let Some(task) = view.task.as_mut().filter(|_| open.is_challenge() && is_on_its_way) {
                 task.reached = task.reached.min(task.goals.len().saturating_sub(1) as u32);
@@ -222,10 +213,7 @@ impl Learning {
             }
             // Nodes and entries are those of one instant.
             if view.is_elsewhere || !is_there {
-                view.lights = Lights {
-                    area: view.lights.area,
-                    ..Lights::default()
-                };
+                view.lights = Lights { area: view.lights.area, ..Lights::default() };
             }
             view
         });
@@ -270,10 +258,7 @@ fn show_live(recording: &mut Recording) {
 fn show_between(recording: &mut Recording, from: Instant, until: Instant) {
     let from = early_enough(from, until);
     let margin = Duration(until.since(from).0 / 12);
-    let (first, last) = (
-        Instant(from.0.saturating_sub(margin.0)),
-        (until + margin).max(Instant(SHOWN_MIN.0)),
-    );
+    let (first, last) = (Instant(from.0.saturating_sub(margin.0)), (until + margin).max(Instant(SHOWN_MIN.0)));
     recording.timeline.scene.viewport.span(first, last, Instant::NEVER);
     if recording.timeline.scene.chosen.is_some() {
         recording.choose(None);

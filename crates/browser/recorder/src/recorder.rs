@@ -57,9 +57,7 @@ impl Recorder {
     /// Reports whether the host should fetch the tools. For an ablated run, they find the missing rule by themselves.
     pub fn wants_tools(&self) -> bool {
         let is_ablated = || !self.have_tools_failed && self.recording.run_shown().is_ablated();
-        self.before_tools
-            .as_ref()
-            .is_some_and(|waiting| !waiting.is_empty() || is_ablated())
+        self.before_tools.as_ref().is_some_and(|waiting| !waiting.is_empty() || is_ablated())
     }
 
     /// Handles the messages that have waited for the tools. Without tools, it refuses those that need them.
@@ -116,12 +114,7 @@ impl Recorder {
     /// Prepares the messages for the page's next frame: the shown instant and everything around it, if they have changed. `wall_ms` is
     /// the page's wall clock in milliseconds.
     pub fn frame(&mut self, wall_ms: f64) {
-        let Recorder {
-            recording,
-            files,
-            tools,
-            ..
-        } = self;
+        let Recorder { recording, files, tools, .. } = self;
         recording.start_frame(wall_ms);
         let was_stale = tools.send_instant(recording, wall_ms);
         recording.send_panel(was_stale, |recording| LongWork {
@@ -237,9 +230,9 @@ impl Recorder {
                 self.recording.view.panel_is_stale = true;
             }
             ToRecorder::Do(request) => self.carry_out(request),
-            ToRecorder::Act(act) => self
-                .recording
-                .watch_for_violation(&mut *self.tools, |recording, filter| recording.act(&act, filter)),
+            ToRecorder::Act(act) => {
+                self.recording.watch_for_violation(&mut *self.tools, |recording, filter| recording.act(&act, filter))
+            }
             ToRecorder::OpenLink(link) => self.files.open_another_link(&mut self.recording, &link),
             ToRecorder::Ask { number, question } => self.answer_question(number, question),
         }
@@ -261,10 +254,7 @@ impl Recorder {
             Question::Check { node, recorded } => self.recording.request_check(number, node, recorded),
             // The tools have taken all others.
             _ => {
-                self.recording.answer(
-                    number,
-                    Answer::Refused("this recorder has no access to files".to_owned()),
-                );
+                self.recording.answer(number, Answer::Refused("this recorder has no access to files".to_owned()));
             }
         }
     }
@@ -287,9 +277,7 @@ impl Recorder {
                 self.recording.rewrite_epoch_record();
                 self.files.save_runs_again();
             }
-            Request::Extend => self
-                .recording
-                .watch_for_violation(&mut *self.tools, |recording, _| recording.extend()),
+            Request::Extend => self.recording.watch_for_violation(&mut *self.tools, |recording, _| recording.extend()),
             Request::Ask(ConfirmableAction::GoLive) => self.recording.ask_go_live(),
             Request::Confirm(ConfirmableAction::GoLive) => self.recording.go_live(),
             Request::Ask(ConfirmableAction::Recover) => self.recording.ask_recover(),
@@ -351,11 +339,8 @@ mod tests {
 
     #[test]
     fn questions_keep_their_order_while_the_tools_load_and_are_refused_if_that_fails() {
-        let mut recorder = Recorder::without_tools(
-            vec![NodeId(1)],
-            Clock::new(ClockSetting::starting_at(0.0)),
-            KEPT_BYTES_MAX,
-        );
+        let mut recorder =
+            Recorder::without_tools(vec![NodeId(1)], Clock::new(ClockSetting::starting_at(0.0)), KEPT_BYTES_MAX);
         for arrives in [false, true] {
             assert!(!recorder.wants_tools());
             for (number, question) in [(1, Question::Trace), (2, Question::Timings)] {

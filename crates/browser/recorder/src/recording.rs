@@ -164,9 +164,7 @@ impl Recording {
 
     /// Records a segment as the node's host encoded it.
     pub fn add_encoded_segment(&mut self, node: NodeId, boot: u32, bytes: &[u8]) {
-        self.record_segment(node, boot, |checked_run| {
-            checked_run.add_encoded_segment(node, boot, bytes)
-        });
+        self.record_segment(node, boot, |checked_run| checked_run.add_encoded_segment(node, boot, bytes));
     }
 
     /// Shows a node as down from `at` on, although its last inputs have not arrived yet. The caller still has to report the end after

@@ -153,10 +153,7 @@ impl Branch {
 impl Run {
     /// Creates the live run, without any inputs.
     pub(crate) fn live(members: &[NodeId], bytes_max: usize) -> Run {
-        Run {
-            is_own: true,
-            ..Run::new(members, LIVE, LIVE_NAME.to_owned(), bytes_max)
-        }
+        Run { is_own: true, ..Run::new(members, LIVE, LIVE_NAME.to_owned(), bytes_max) }
     }
 
     /// Creates a run without any inputs. Add them with [`Run::replay_next`] or [`Run::record_all`].
@@ -221,10 +218,8 @@ impl Run {
     pub(crate) fn open(&mut self) {
         if !self.checked_run.has_started() {
             // The nodes of a branch continue, so they do not appear as started. The world of a scenario reports its own events.
-            let (event_index, is_recorded) = (
-                &mut self.event_index,
-                self.branch.is_none() && self.judged_elsewhere.is_none(),
-            );
+            let (event_index, is_recorded) =
+                (&mut self.event_index, self.branch.is_none() && self.judged_elsewhere.is_none());
             let mut decisions = Vec::new();
             self.checked_run.start_known_members(&mut |event| {
                 if is_recorded {
@@ -255,15 +250,11 @@ impl Run {
         run.node_names.clone_from(&parent.node_names);
         run.event_index = parent.event_index.until(at);
         run.event_index.limit(BRANCH_BYTES_MAX);
-        run.event_index
-            .forget_before(Instant(at.0.saturating_sub(REMEMBERED_US)));
+        run.event_index.forget_before(Instant(at.0.saturating_sub(REMEMBERED_US)));
         run.checked_run.inherit_losses(&parent.checked_run, at);
         run.checked_run.inherit_verdict(&parent.checked_run, at);
         run.inherit_evidence(parent, at);
-        let call_numbers = in_progress
-            .as_ref()
-            .map(|work| parent.numbers_of(&work.calls, at))
-            .unwrap_or_default();
+        let call_numbers = in_progress.as_ref().map(|work| parent.numbers_of(&work.calls, at)).unwrap_or_default();
         for (client, call) in &call_numbers {
             run.event_index.continue_call(*client, *call);
         }
@@ -296,9 +287,7 @@ impl Run {
     }
 
     fn faults(&self) -> &Faults {
-        self.branch
-            .as_ref()
-            .map_or(&self.faults, |branch| branch.world.faults_by_hand())
+        self.branch.as_ref().map_or(&self.faults, |branch| branch.world.faults_by_hand())
     }
 
     /// Adds segments of a simulated world and starts the run.
@@ -353,9 +342,7 @@ impl Run {
     /// else is dropped up to the same instant.
     fn enforce_limit(&mut self) {
         let tape = &mut self.checked_run.tape;
-        let left = self
-            .bytes_max
-            .saturating_sub(self.event_index.bytes() + self.off_tape.bytes());
+        let left = self.bytes_max.saturating_sub(self.event_index.bytes() + self.off_tape.bytes());
         let before = tape.kept_from();
         tape.limit(left.max(self.bytes_max / TAPE_PART));
         let kept_from = tape.kept_from();
@@ -363,8 +350,7 @@ impl Run {
             self.event_index.forget_before(kept_from);
             self.off_tape.forget_before(kept_from, lasting);
             self.scenario_calls.forget_before(kept_from, lasting);
-            self.requests
-                .retain(|made| made.ended.is_none_or(|ended| ended >= kept_from));
+            self.requests.retain(|made| made.ended.is_none_or(|ended| ended >= kept_from));
             let known: BTreeSet<usize> = self.event_index.faults().collect();
             self.faults.forget_all_but(|fault| known.contains(&fault));
         }
@@ -491,10 +477,7 @@ impl Run {
     /// Returns the last instant of the run.
     pub(crate) fn end(&self) -> Instant {
         // A guarantee can be violated while no node does anything.
-        let violation = self
-            .judged_elsewhere
-            .as_ref()
-            .and_then(|judged| judged.violation.as_ref());
+        let violation = self.judged_elsewhere.as_ref().and_then(|judged| judged.violation.as_ref());
         let violated_at = violation.map_or(Instant(0), |violation| violation.at);
         let reached = self.recorded_until().max(self.left()).max(violated_at);
         let reached = self.linked.as_ref().map_or(reached, |linked| linked.until);

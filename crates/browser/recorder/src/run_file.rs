@@ -297,12 +297,7 @@ fn with_packed(packed: &[&[u8]]) -> Vec<u8> {
 /// Returns the bytes of a file that come before this packed content.
 fn start_of(packed: &[impl AsRef<[u8]>]) -> Vec<u8> {
     let build = BUILD.get(..BUILD_BYTES_MAX).unwrap_or(BUILD).as_bytes();
-    let start = [
-        &MAGIC[..],
-        &[VERSION, build.len() as u8],
-        build,
-        &checksum_of(VERSION, packed),
-    ];
+    let start = [&MAGIC[..], &[VERSION, build.len() as u8], build, &checksum_of(VERSION, packed)];
     start.concat()
 }
 
@@ -315,9 +310,7 @@ pub fn body_of(file: &[u8]) -> Option<Vec<u8>> {
 /// Splits a file into its version, its build and the packed rest, and verifies the checksum.
 fn packed(bytes: &[u8]) -> Result<Packed<'_>, RunFileError> {
     if bytes.len() > FILE_BYTES_MAX {
-        return Err(RunFileError::TooLong {
-            bytes: bytes.len() as u64,
-        });
+        return Err(RunFileError::TooLong { bytes: bytes.len() as u64 });
     }
     let rest = bytes.strip_prefix(&MAGIC).ok_or(RunFileError::Foreign)?;
     let (&version, rest) = rest.split_first().ok_or(RunFileError::Damaged)?;
@@ -358,11 +351,7 @@ pub(crate) async fn read_in_steps<'a>(bytes: &'a [u8], yielder: &Yielder) -> Res
 
 /// Checks a whole file in small steps. `part` is the share of this work in the whole task, from 0 to 1.
 async fn read_in<'a>(bytes: &'a [u8], yielder: &Yielder, part: f64) -> Result<Opened<'a>, RunFileError> {
-    let Packed {
-        version,
-        build,
-        bytes: packed,
-    } = packed(bytes)?;
+    let Packed { version, build, bytes: packed } = packed(bytes)?;
     let by_build = |why: RunFileError| why.in_file_of(build);
     let mut frames = FrameReader::new(packed);
     let mut head = frames.next(HEAD_BYTES_MAX)?.ok_or(RunFileError::Wrong("it is empty"))?;
@@ -485,13 +474,8 @@ impl Seen {
             RunFilePart::Segments(NodeSegment { node, segment, .. }) => {
                 match segment {
                     TapeSegment::Steps(steps) => self.steps += steps.len(),
-                    TapeSegment::Began {
-                        origin: Origin::State(state),
-                        ..
-                    }
-                    | TapeSegment::Down {
-                        starts_as: Some(state), ..
-                    } => {
+                    TapeSegment::Began { origin: Origin::State(state), .. }
+                    | TapeSegment::Down { starts_as: Some(state), .. } => {
                         let founders = check_state(members, node, &state)?;
                         if *self.founders.get_or_insert(founders) != founders {
                             return Err(RunFileError::Wrong("a node has the state of another node"));

@@ -243,10 +243,7 @@ impl ServerRun {
             shown: RunId(0),
             at,
             hash: tape.cluster_at(at).hash(),
-            look: Look {
-                span: (Instant(at.0.saturating_sub(SHOWN.0)), at),
-                ..Scene::new().look()
-            },
+            look: Look { span: (Instant(at.0.saturating_sub(SHOWN.0)), at), ..Scene::new().look() },
             compared: None,
             frames: Vec::new(),
             never_guess: Vec::new(),
@@ -299,10 +296,7 @@ impl ServerRun {
     fn can_begin_chapter(&self, is_overdue: bool) -> bool {
         let (nodes, now) = (self.running(), self.run.tape.reached());
         let count = self.run.tape.members().count();
-        let latest = nodes
-            .iter()
-            .map(|node| node.view())
-            .max_by_key(|view| view.configuration_index);
+        let latest = nodes.iter().map(|node| node.view()).max_by_key(|view| view.configuration_index);
         let are_all_running =
             latest.is_some_and(|view| view.configuration.ids().all(|id| self.run.tape.node(id).is_some()));
         let is_calm = nodes.len() == count || self.ended_at.is_none_or(|at| now.since(at) >= AFTER_END);
@@ -314,14 +308,7 @@ impl ServerRun {
         let nodes: Vec<NodeId> = self.run.tape.members().collect();
         let (mut run, mut states) = (CheckedRun::new(&nodes, usize::MAX), Section::new());
         run.inherit_losses(&self.run, self.run.tape.reached());
-        let save = |state: &Node| {
-            (
-                state.view().id,
-                state.boot_number(),
-                Origin::State(state.save()),
-                state.now(),
-            )
-        };
+        let save = |state: &Node| (state.view().id, state.boot_number(), Origin::State(state.save()), state.now());
         let saved: Vec<_> = self.running().into_iter().map(save).collect();
         // The old nodes go first, so that the new ones can take their memory.
         self.run = run;
@@ -343,15 +330,7 @@ impl ServerRun {
 
 /// Returns a segment as a file contains it: there, a node starts from a state, not from its disk.
 fn for_file(segment: TapeSegment) -> Vec<TapeSegment> {
-    let TapeSegment::Began {
-        origin: Origin::Disk {
-            config,
-            files,
-            durability,
-        },
-        at,
-    } = segment
-    else {
+    let TapeSegment::Began { origin: Origin::Disk { config, files, durability }, at } = segment else {
         return vec![segment];
     };
     // The tape has booted the same node.
@@ -362,7 +341,5 @@ fn for_file(segment: TapeSegment) -> Vec<TapeSegment> {
     let has_lost = durability != Durability::Kept && node.view().last_index() == LogIndex::ZERO;
     let loss = has_lost.then_some(TapeSegment::Down { at, starts_as: None });
     let origin = Origin::State(node.save());
-    loss.into_iter()
-        .chain(iter::once(TapeSegment::Began { origin, at }))
-        .collect()
+    loss.into_iter().chain(iter::once(TapeSegment::Began { origin, at })).collect()
 }

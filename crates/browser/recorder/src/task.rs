@@ -33,14 +33,8 @@ impl Yielder {
     pub(crate) async fn pause(&self, done: f64) {
         self.done.set(self.before.get() + done);
         let mut paused = false;
-        std::future::poll_fn(|_| {
-            if std::mem::replace(&mut paused, true) {
-                Poll::Ready(())
-            } else {
-                Poll::Pending
-            }
-        })
-        .await;
+        std::future::poll_fn(|_| if std::mem::replace(&mut paused, true) { Poll::Ready(()) } else { Poll::Pending })
+            .await;
     }
 }
 
@@ -60,11 +54,7 @@ impl<T> Task<T> {
     pub(crate) fn new<F: Future<Output = T> + 'static>(title: &str, work: impl FnOnce(Rc<Yielder>) -> F) -> Task<T> {
         let yielder = Rc::new(Yielder::default());
         let work = Box::pin(work(Rc::clone(&yielder)));
-        Task {
-            title: title.to_owned(),
-            yielder,
-            work,
-        }
+        Task { title: title.to_owned(), yielder, work }
     }
 
     /// Runs the first steps, or all steps if `whole`. Returns the result if the task is done.
@@ -89,10 +79,7 @@ impl<T> Task<T> {
 
     /// Returns the title and the progress for the page.
     pub(crate) fn progress(&self) -> Progress {
-        Progress {
-            title: self.title.clone(),
-            percent: (self.yielder.done() * 100.0) as u32,
-        }
+        Progress { title: self.title.clone(), percent: (self.yielder.done() * 100.0) as u32 }
     }
 }
 

@@ -70,14 +70,12 @@ pub(crate) fn needs_tools(message: &ToRecorder) -> bool {
         ToRecorder::Learn(_) | ToRecorder::Teach(_) | ToRecorder::OpenFile { .. } | ToRecorder::OpenFoundRun { .. } => {
             true
         }
-        ToRecorder::Do(request) => matches!(
-            request,
-            R::PlayChanges | R::OpenFuture(_) | R::Export(_) | R::SaveState(_) | R::SaveActivity(_)
-        ),
-        ToRecorder::Ask { question, .. } => !matches!(
-            question,
-            Q::Look(_) | Q::Settled | Q::Timings | Q::Check { .. } | Q::UnusedClusters { .. }
-        ),
+        ToRecorder::Do(request) => {
+            matches!(request, R::PlayChanges | R::OpenFuture(_) | R::Export(_) | R::SaveState(_) | R::SaveActivity(_))
+        }
+        ToRecorder::Ask { question, .. } => {
+            !matches!(question, Q::Look(_) | Q::Settled | Q::Timings | Q::Check { .. } | Q::UnusedClusters { .. })
+        }
         _ => false,
     }
 }

@@ -50,9 +50,7 @@ fn check_recorded(recording: &Recording, at: Instant) -> Result<(), String> {
     }
     let (first, end) = (recording.first_known(run), recording.end_of(run));
     if !(first..=end).contains(&at) {
-        return Err(format!(
-            "{at} is not in the run, which is recorded from {first} to {end}."
-        ));
+        return Err(format!("{at} is not in the run, which is recorded from {first} to {end}."));
     }
     Ok(())
 }
@@ -89,9 +87,7 @@ pub fn explain(recording: &Recording, question: &str, at: Option<Instant>) -> Re
     let is_present = run.id == LIVE && recording.view.at.is_none() && matches!(topic, Topic::Call(..));
     // The clock of the page can be a little ahead of the recording.
     let named = topic::instant_in(question).map(|named| named.min(recording.end_of(run)));
-    let at = named
-        .or(at)
-        .unwrap_or(if is_present { recording.end_of(run) } else { shown });
+    let at = named.or(at).unwrap_or(if is_present { recording.end_of(run) } else { shown });
     let reasons = reasons(recording, &topic, at)?;
     Ok(report::in_words(recording, &topic, at, reasons))
 }

@@ -82,10 +82,7 @@ pub fn start_recorder() {
         Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| receiver.handle_message(&event.data()));
     scope().set_onmessage(Some(on_message.as_ref().unchecked_ref()));
     on_message.forget();
-    host.send(FromRecorder::Ready {
-        build: BUILD.to_owned(),
-        wall_ms: host.wall_ms(),
-    });
+    host.send(FromRecorder::Ready { build: BUILD.to_owned(), wall_ms: host.wall_ms() });
 }
 
 fn scope() -> DedicatedWorkerGlobalScope {
@@ -135,9 +132,7 @@ struct Host {
 impl Host {
     /// Handles a message from the page. A port or a canvas comes beside its bytes; the catalogue of a language comes alone.
     fn handle_message(self: &Rc<Self>, data: &JsValue) {
-        let file = Reflect::get(data, &"catalogue".into())
-            .ok()
-            .and_then(|file| file.as_string());
+        let file = Reflect::get(data, &"catalogue".into()).ok().and_then(|file| file.as_string());
         if let Some(Ok(catalogue)) = file.as_deref().map(Catalogue::parse) {
             self.with(|recorder| recorder.recording.set_language(catalogue));
         }
@@ -151,19 +146,8 @@ impl Host {
             }
         };
         match message {
-            ToRecorder::Begin {
-                members,
-                founders,
-                clock,
-                ahead_ms_least,
-                site,
-                directory,
-                link,
-            } => {
-                let ahead = ClockOffset {
-                    least_ms: ahead_ms_least,
-                    most_ms: self.wall_ms() - clock.wall_ms,
-                };
+            ToRecorder::Begin { members, founders, clock, ahead_ms_least, site, directory, link } => {
+                let ahead = ClockOffset { least_ms: ahead_ms_least, most_ms: self.wall_ms() - clock.wall_ms };
                 self.ahead_ms.set(ahead.estimate_ms());
                 let canvas = Reflect::get(data, &"canvas".into()).ok();
                 let sheet = canvas.and_then(|canvas| Sheet::new(canvas.dyn_into().ok()?));
@@ -178,9 +162,7 @@ impl Host {
                 self.load_files(directory);
             }
             ToRecorder::Attach { node, boot } => {
-                let port = Reflect::get(data, &"port".into())
-                    .ok()
-                    .and_then(|port| port.dyn_into().ok());
+                let port = Reflect::get(data, &"port".into()).ok().and_then(|port| port.dyn_into().ok());
                 if let Some(port) = port {
                     self.attach(node, boot, port);
                 }
@@ -190,10 +172,7 @@ impl Host {
                 self.ending.borrow_mut().push((node, boot));
                 self.end_after_turns(1, (node, boot), message);
             }
-            ToRecorder::Ask {
-                number,
-                question: Question::UnusedClusters { own },
-            } => self.find_unused(number, own),
+            ToRecorder::Ask { number, question: Question::UnusedClusters { own } } => self.find_unused(number, own),
             ToRecorder::Do(Request::DeleteUnused { own, names }) => self.delete_unused(own, names),
             message => self.pass_on(message),
         }
@@ -258,11 +237,7 @@ impl Host {
             host.record_segment(node, boot, bytes.unwrap_or_default());
         });
         port.set_onmessage(Some(on_message.as_ref().unchecked_ref()));
-        self.ports.borrow_mut().push(Port {
-            life: (node, boot),
-            port,
-            _on_message: on_message,
-        });
+        self.ports.borrow_mut().push(Port { life: (node, boot), port, _on_message: on_message });
     }
 
     /// Passes a message of the page to the recorder.
@@ -379,9 +354,7 @@ impl Host {
 
     fn show(self: &Rc<Self>) {
         let wall_ms = self.wall_ms();
-        let looks = self
-            .recorded(|recorder| recorder.recording.wants_look())
-            .unwrap_or_default();
+        let looks = self.recorded(|recorder| recorder.recording.wants_look()).unwrap_or_default();
         self.with(|recorder| recorder.frame(wall_ms));
         if looks {
             self.record_duration("look", wall_ms);
@@ -407,9 +380,7 @@ impl Host {
         if let Some(mut surface) = sheet.ready(recorder.recording.size()) {
             recorder.recording.paint(&mut surface);
         }
-        recorder
-            .recording
-            .record_duration("paint", ((self.wall_ms() - started) * 1_000.0) as u64);
+        recorder.recording.record_duration("paint", ((self.wall_ms() - started) * 1_000.0) as u64);
         self.rests_until_ms.set(f64::INFINITY);
         // By then, the browser has drawn the picture. That can take longer than the calls that describe it.
         self.after(0, move |host| host.rest_from_painting(started));
@@ -423,10 +394,7 @@ impl Host {
         if self.is_calm() {
             // A picture follows each piece of work.
             self.work();
-        } else if self
-            .recorded(|recorder| recorder.recording.wants_paint())
-            .unwrap_or_default()
-        {
+        } else if self.recorded(|recorder| recorder.recording.wants_paint()).unwrap_or_default() {
             self.after(rest_ms.ceil() as i32, Host::frame);
         }
     }
@@ -491,9 +459,8 @@ impl Host {
                 FilePart::Bytes(bytes) => self.file.put(&bytes),
                 FilePart::End { name, mime } => match self.file.finish(mime) {
                     Ok(blob) => self.send_file(name, &blob),
-                    Err(_) => self.send(FromRecorder::Notice(format!(
-                        "{name} was not saved: the browser has no space for it."
-                    ))),
+                    Err(_) => self
+                        .send(FromRecorder::Notice(format!("{name} was not saved: the browser has no space for it."))),
                 },
                 FilePart::Nothing => self.file.discard(),
             }

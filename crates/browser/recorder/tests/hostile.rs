@@ -63,10 +63,7 @@ fn measured<T>(act: impl FnOnce() -> T) -> (T, Duration, usize) {
 /// Opens a file and returns the notices.
 fn open(page: &mut Page, bytes: Vec<u8>) -> Vec<String> {
     page.open("it.ftqr", bytes);
-    notices(&page.recording.take_out())
-        .into_iter()
-        .map(str::to_owned)
-        .collect()
+    notices(&page.recording.take_out()).into_iter().map(str::to_owned).collect()
 }
 
 /// Returns a sound file of a small run with a branch.
@@ -122,34 +119,16 @@ fn files_that_unpack_to_huge_runs_are_refused_at_once() {
     };
     let after_head = |rest: Vec<u8>| [fine.clone(), rest].concat();
     let hostile: Vec<(&str, Vec<u8>)> = vec![
-        (
-            "60 million empty notes",
-            head(&[&varint(60_000_000)[..], &vec![0; 120_000_000]].concat()),
-        ),
-        (
-            "as many as fit into a head",
-            head(&[&varint(2_000_000)[..], &vec![0; 4_000_000]].concat()),
-        ),
+        ("60 million empty notes", head(&[&varint(60_000_000)[..], &vec![0; 120_000_000]].concat())),
+        ("as many as fit into a head", head(&[&varint(2_000_000)[..], &vec![0; 4_000_000]].concat())),
         ("a claim of notes", head(&varint(u64::MAX))),
-        (
-            "a claim of a long name",
-            piece(&[&[3][..], &varint(u64::MAX >> 1)].concat()),
-        ),
+        ("a claim of a long name", piece(&[&[3][..], &varint(u64::MAX >> 1)].concat())),
         ("a claim of a long part", after_head(u32::MAX.to_le_bytes().to_vec())),
         ("one of flushes", after_head(flush_steps(12_000_000))),
-        (
-            "many of flushes",
-            after_head((0..40).flat_map(|_| flush_steps(250_000)).collect()),
-        ),
-        (
-            "a claim of steps",
-            after_head(piece(&[&[1, 1, 1, 1], &varint(u64::MAX)[..]].concat())),
-        ),
+        ("many of flushes", after_head((0..40).flat_map(|_| flush_steps(250_000)).collect())),
+        ("a claim of steps", after_head(piece(&[&[1, 1, 1, 1], &varint(u64::MAX)[..]].concat()))),
         ("a state of nothing", after_head(state(&vec![0; 11_000_000]))),
-        (
-            "a state of claims",
-            after_head(state(&[&[6][..], &[0xff; 10_000_000]].concat())),
-        ),
+        ("a state of claims", after_head(state(&[&[6][..], &[0xff; 10_000_000]].concat()))),
         ("zeros", vec![0; 400_000_000]),
         ("ones", vec![0xff; 400_000_000]),
         ("ends of lives", after_head(piece(&[1, 1, 1, 2, 0]).repeat(8_000_000))),
@@ -171,10 +150,7 @@ fn files_that_unpack_to_huge_runs_are_refused_at_once() {
     }
     // A file above the maximum length. The page does not even read it.
     let (said, took, memory) = measured(|| open(&mut reader, vec![b'F'; 400_000_000]));
-    assert!(
-        said[0].contains("382 MB") && is_in_time(took) && memory < 401_000_000,
-        "{said:?} {memory}"
-    );
+    assert!(said[0].contains("382 MB") && is_in_time(took) && memory < 401_000_000, "{said:?} {memory}");
     assert_eq!(shown(&reader.frame()), None, "the present is shown as before");
 }
 
@@ -189,10 +165,7 @@ fn links_that_unpack_to_huge_runs_are_refused_at_once() {
             reader.recording.take_out()
         });
         assert_eq!(notices(&said).len(), 1, "{said:?}");
-        assert!(
-            is_in_time(took) && memory < MEMORY_BYTES_MAX,
-            "{base64}: {took:?}, {memory} bytes"
-        );
+        assert!(is_in_time(took) && memory < MEMORY_BYTES_MAX, "{base64}: {took:?}, {memory} bytes");
     }
 }
 
@@ -205,10 +178,7 @@ fn every_cut_and_every_flipped_bit_is_refused_or_opens_within_its_limits() {
     let mut tried = 0;
     let mut open = |bytes: Vec<u8>, what: &dyn std::fmt::Debug| {
         let (_, took, memory) = measured(|| ReplayedRun::of(&bytes).map(|run| run.hash_at(600_000)).is_ok());
-        assert!(
-            is_in_time(took) && memory < MEMORY_BYTES_MAX,
-            "{what:?}: {took:?}, {memory} bytes"
-        );
+        assert!(is_in_time(took) && memory < MEMORY_BYTES_MAX, "{what:?}: {took:?}, {memory} bytes");
         tried += 1;
     };
     for end in 0..file.len() {

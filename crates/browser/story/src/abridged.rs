@@ -20,11 +20,7 @@ fn write_of(told: &Sentence) -> Option<(&Write, LogIndex)> {
 /// A story without a push stays whole.
 pub fn abridge(episodes: &mut [Episode]) {
     let has = |episode: &Episode, fits: fn(&Write) -> bool| {
-        episode
-            .sentences
-            .iter()
-            .filter_map(write_of)
-            .any(|(write, _)| fits(write))
+        episode.sentences.iter().filter_map(write_of).any(|(write, _)| fits(write))
     };
     let Some(first_push) = episodes.iter().position(|it| has(it, |write| write.pushes().is_some())) else {
         return;

@@ -24,10 +24,7 @@ pub fn behind(cluster: &Cluster) -> Option<LaggingNode> {
     let lacks = |node: &Node| leader.last_index().0.saturating_sub(node.last_index().0);
     // Under load, a working follower is always slightly late. It catches up soon.
     let follows = |node: &Node| is_reached(cluster, leader, node) && node.last_index() >= leader.snapshot_end();
-    let last = cluster
-        .members_only()
-        .filter(|node| !follows(node))
-        .max_by_key(|node| lacks(node))?;
+    let last = cluster.members_only().filter(|node| !follows(node)).max_by_key(|node| lacks(node))?;
     (lacks(last) >= LACKS_MIN).then(|| LaggingNode {
         node: last.id,
         lacks: lacks(last),
@@ -67,11 +64,7 @@ impl LaggingNode {
     ///
     /// A leader takes a snapshot after `snapshot_entries` entries, and deletes them after the same number once more.
     pub fn text(self, snapshot_entries: u64) -> String {
-        let LaggingNode {
-            node,
-            lacks,
-            needs_snapshot,
-        } = self;
+        let LaggingNode { node, lacks, needs_snapshot } = self;
         if needs_snapshot {
             format!("{node} lacks {lacks} entries and needs a snapshot")
         } else {
@@ -93,10 +86,7 @@ mod tests {
         cluster.set(NodeId(id), |node| {
             node.snapshot_index = LogIndex(snapshot);
             node.status.as_mut().unwrap().snapshot_index = LogIndex(snapshot);
-            let entry = |_| Entry {
-                term: Term(2),
-                payload: Payload::NoOp,
-            };
+            let entry = |_| Entry { term: Term(2), payload: Payload::NoOp };
             node.log = (snapshot + 1..=last).map(entry).collect();
         });
     }
@@ -133,9 +123,6 @@ mod tests {
             ends(1, 100, 0).as_deref(),
             Some("Node 3 lacks 100 entries. At about 8192 missing entries it will need a snapshot")
         );
-        assert_eq!(
-            ends(1, 100, 10).as_deref(),
-            Some("Node 3 lacks 100 entries and needs a snapshot")
-        );
+        assert_eq!(ends(1, 100, 10).as_deref(), Some("Node 3 lacks 100 entries and needs a snapshot"));
     }
 }

@@ -39,9 +39,7 @@ pub fn question_about(sentence: &Sentence) -> String {
 /// Returns the sentence in a question from [`question_about`], or `None` for any other question.
 pub fn sentence_in(question: &str) -> Option<Sentence> {
     let pairs = question.strip_prefix(ABOUT_SENTENCE)?.as_bytes().chunks(2);
-    let bytes: Option<Vec<u8>> = pairs
-        .map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok())
-        .collect();
+    let bytes: Option<Vec<u8>> = pairs.map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok()).collect();
     codec::decode(&bytes?).ok()
 }
 
@@ -225,9 +223,7 @@ impl SentMessage {
 
 impl From<&Flight> for SentMessage {
     fn from(flight: &Flight) -> SentMessage {
-        let Flight {
-            id, to, sent, summary, ..
-        } = *flight;
+        let Flight { id, to, sent, summary, .. } = *flight;
         SentMessage { id, to, sent, summary }
     }
 }

@@ -40,17 +40,14 @@ pub struct ClientTalks {
 impl ClientTalks {
     /// Notes a message between the client and a node.
     pub fn add(&mut self, now: Instant, node: NodeId, exchange: Exchange) {
-        self.exchanges
-            .drain(..self.exchanges.len().saturating_sub(EXCHANGES_MAX));
+        self.exchanges.drain(..self.exchanges.len().saturating_sub(EXCHANGES_MAX));
         self.exchanges.push_back((now, node, exchange));
     }
 
     /// Returns the messages up to an instant, followed by those of a branch.
     pub(crate) fn continued(&self, at: Instant, branch: ClientTalks) -> ClientTalks {
         let shared = self.exchanges.iter().take_while(|(then, ..)| *then <= at);
-        ClientTalks {
-            exchanges: shared.cloned().chain(branch.exchanges).collect(),
-        }
+        ClientTalks { exchanges: shared.cloned().chain(branch.exchanges).collect() }
     }
 
     /// Returns the node of the last message up to an instant.

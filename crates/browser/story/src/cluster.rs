@@ -158,11 +158,7 @@ impl Cluster {
     pub fn at(shown: Shown, live: &Cluster) -> Cluster {
         let mut flights = Flights::default();
         for node in &shown.nodes {
-            for arriving in node
-                .arriving
-                .iter()
-                .filter(|arriving| arriving.arrives < Instant::NEVER)
-            {
+            for arriving in node.arriving.iter().filter(|arriving| arriving.arrives < Instant::NEVER) {
                 flights.insert(Flight::to(node.id, arriving));
             }
         }
@@ -186,16 +182,12 @@ impl Cluster {
 
     /// Adds the messages that a person holds at this past instant. Those that the script of a lesson holds stay hidden.
     pub fn add_held_messages(&mut self, journal: &Journal, at: Instant) {
-        let by_person = journal
-            .actions(at)
-            .filter(|(_, action)| action.author != Author::Lesson);
+        let by_person = journal.actions(at).filter(|(_, action)| action.author != Author::Lesson);
         for act in by_person.flat_map(|(_, action)| &action.acts) {
             if let ToldAct::Message(id, to, MessageAction::Hold) = *act
-                && let Some(held) = self.node(to).and_then(|node| {
-                    node.arriving
-                        .iter()
-                        .find(|it| it.message == id && it.arrives == Instant::NEVER)
-                })
+                && let Some(held) = self
+                    .node(to)
+                    .and_then(|node| node.arriving.iter().find(|it| it.message == id && it.arrives == Instant::NEVER))
             {
                 self.flights.insert(Flight::to(to, held));
             }
@@ -255,10 +247,7 @@ impl Cluster {
     /// Returns one node.
     pub fn node(&self, id: NodeId) -> Option<&Node> {
         // Nodes are usually numbered without gaps.
-        let direct = self
-            .nodes
-            .get(usize::from(id.0).wrapping_sub(1))
-            .filter(|node| node.id == id);
+        let direct = self.nodes.get(usize::from(id.0).wrapping_sub(1)).filter(|node| node.id == id);
         direct.or_else(|| self.nodes.iter().find(|node| node.id == id))
     }
 
@@ -352,21 +341,14 @@ impl Cluster {
     /// Workers report only the events for which [`NodeEvent::is_shown_live`] holds.
     pub fn report(&mut self, id: NodeId, report: Report) -> bool {
         let up: Vec<NodeId> = self.nodes().filter(|node| node.is_up()).map(|node| node.id).collect();
-        let Some(node) = self
-            .nodes
-            .iter_mut()
-            .find(|node| node.id == id && node.power == RunState::On)
-        else {
+        let Some(node) = self.nodes.iter_mut().find(|node| node.id == id && node.power == RunState::On) else {
             return false;
         };
         let refused_at = |node: &Node| node.refusal.as_ref().map(|(at, ..)| *at);
         let before = refused_at(node);
         let mut has_changed = report.log.is_some()
             || report.queues.is_some()
-            || node
-                .status
-                .as_ref()
-                .is_none_or(|status| !status.differs_only_by_timer(&report.status));
+            || node.status.as_ref().is_none_or(|status| !status.differs_only_by_timer(&report.status));
         node.change_log(report.log, report.status.snapshot_index);
         if let Some(queues) = report.queues {
             node.queues = queues;
@@ -395,8 +377,7 @@ impl Cluster {
             self.follow_configuration();
         }
         if let Some(took) = flushed.filter(|_| report.now >= self.slow_from) {
-            self.slow_disks
-                .set(report.now, self.configuration.voters().count(), id, took);
+            self.slow_disks.set(report.now, self.configuration.voters().count(), id, took);
         }
         has_changed
     }
@@ -413,15 +394,10 @@ impl Cluster {
     /// Returns the slow disks if they stop the cluster from working, and have done so for at least a second.
     pub fn standstill(&self, now: Instant, election_min: Duration) -> Option<SlowMajority> {
         let since = self.slow_disks.since().filter(|since| now.since(*since) >= SLOW_FOR);
-        let statuses = self
-            .nodes()
-            .filter(|node| node.is_up())
-            .filter_map(|node| node.status.as_ref());
+        let statuses = self.nodes().filter(|node| node.is_up()).filter_map(|node| node.status.as_ref());
         let tenths = since.and_then(|_| statuses.map(|status| status.stretch_tenths).max())?;
         let stretched = Duration(election_min.0 * u64::from(tenths) / 10);
-        self.slow_disks
-            .seen(now, self.configuration.voters().count(), stretched)
-            .filter(|slow| slow.took >= stretched)
+        self.slow_disks.seen(now, self.configuration.voters().count(), stretched).filter(|slow| slow.took >= stretched)
     }
 
     /// Changes what is known about a node.
@@ -493,10 +469,7 @@ impl Node {
 
     /// Reports whether it keeps its log in memory.
     pub fn is_in_memory(&self) -> bool {
-        matches!(
-            self.storage,
-            Some(Storage::Memory { .. } | Storage::Process { in_memory: true, .. })
-        )
+        matches!(self.storage, Some(Storage::Memory { .. } | Storage::Process { in_memory: true, .. }))
     }
 
     /// Reports whether it runs and takes part.

@@ -125,17 +125,12 @@ pub(crate) fn has_unseen(cluster: &Cluster) -> bool {
 /// Nodes that have lost their disks count only while all members work and the others are too few: then only data is missing.
 pub(crate) fn count(cluster: &Cluster, has: &dyn Fn(&Node) -> bool) -> Tally {
     let is_only_data = cluster.members_only().all(works) && lacks_data(cluster);
-    count_with_unseen(cluster, &|node| {
-        (takes_part(node) || is_only_data && works(node)) && has(node)
-    })
+    count_with_unseen(cluster, &|node| (takes_part(node) || is_only_data && works(node)) && has(node))
 }
 
 fn count_with_unseen(cluster: &Cluster, has: &dyn Fn(&Node) -> bool) -> Tally {
     let is_counted = |id| cluster.node(id).is_none_or(has);
-    cluster
-        .threshold()
-        .count(cluster.configuration(), &is_counted)
-        .weakest()
+    cluster.threshold().count(cluster.configuration(), &is_counted).weakest()
 }
 
 /// Reports whether the voters that work and have kept their data are no majority.
@@ -176,11 +171,7 @@ pub fn shortage(cluster: &Cluster) -> Option<Shortage> {
     let working = count(cluster, &|_| true);
     if !cluster.edits.is_empty() {
         let reach = |node: &Node| count(cluster, &|other| cluster.are_linked(node.id, other.id));
-        let best = cluster
-            .nodes()
-            .filter(|node| works(node))
-            .map(reach)
-            .max_by_key(|it| it.count);
+        let best = cluster.nodes().filter(|node| works(node)).map(reach).max_by_key(|it| it.count);
         let Tally { count, needed, all } = best.unwrap_or(working);
         return (count < needed).then_some(Shortage::Edited { count, needed, all });
     }
@@ -189,10 +180,7 @@ pub fn shortage(cluster: &Cluster) -> Option<Shortage> {
         return Some(Shortage::TooFew { count, needed, all });
     }
     let may_lead = |node: &&Node| node.standing == Standing::Voter || node.role() == Some(Role::Leader);
-    let has_centre = cluster
-        .nodes()
-        .filter(may_lead)
-        .any(|node| reaches_majority(cluster, node));
+    let has_centre = cluster.nodes().filter(may_lead).any(|node| reaches_majority(cluster, node));
     (!has_centre && !has_unseen(cluster)).then_some(Shortage::Apart)
 }
 
@@ -209,9 +197,7 @@ pub(crate) fn follows(leader: &Node, node: &Node) -> bool {
 
 /// Counts the voters that work with a leader, itself included.
 pub(crate) fn team(cluster: &Cluster, leader: &Node) -> Tally {
-    cluster.tally_for(leader, &|node| {
-        is_reached(cluster, leader, node) && follows(leader, node)
-    })
+    cluster.tally_for(leader, &|node| is_reached(cluster, leader, node) && follows(leader, node))
 }
 
 /// Returns the leader if a majority works with it, and it has committed an entry of its term or has none to commit.
@@ -219,9 +205,7 @@ pub(crate) fn steady_leader(cluster: &Cluster) -> Option<&Node> {
     let leader = cluster.leader().filter(|leader| works(leader))?;
     let status = leader.status.as_ref()?;
     let has_committed = status.commit_index == status.last_index
-        || leader
-            .entry(status.commit_index)
-            .is_some_and(|entry| entry.term == status.term);
+        || leader.entry(status.commit_index).is_some_and(|entry| entry.term == status.term);
     (has_committed && team(cluster, leader).is_enough()).then_some(leader)
 }
 
@@ -249,7 +233,5 @@ pub fn queue_source(cluster: &Cluster) -> Option<&Node> {
         return Some(leader);
     }
     let applied = |node: &Node| node.status.as_ref().map(|status| status.last_applied);
-    cluster
-        .nodes()
-        .max_by_key(|node| (applied(node), node.is_up(), node.role() == Some(Role::Leader)))
+    cluster.nodes().max_by_key(|node| (applied(node), node.is_up(), node.role() == Some(Role::Leader)))
 }

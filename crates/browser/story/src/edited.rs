@@ -19,17 +19,9 @@ pub enum OfChange {
     /// The node comes to the line of this edit.
     Asks { node: NodeId, edit: Edit },
     /// The line has these arguments there. [`OfChange::Decides`] follows.
-    Sees {
-        node: NodeId,
-        edit: Edit,
-        arguments: Vec<u64>,
-    },
+    Sees { node: NodeId, edit: Edit, arguments: Vec<u64> },
     /// With these arguments, the edit gives the node another result than Raft, and that has an effect.
-    Decides {
-        node: NodeId,
-        edit: Edit,
-        arguments: Vec<u64>,
-    },
+    Decides { node: NodeId, edit: Edit, arguments: Vec<u64> },
     /// The node ignores a message of `from`, because of a check that figure 2 does not have.
     Guards { node: NodeId, from: NodeId, guard: Guard },
     /// The leader becomes a follower because of a message, whose term need not be newer.
@@ -81,10 +73,7 @@ impl OfChange {
     /// Returns the statements about the first difference, which this edit has made.
     pub fn of_difference(first: &FirstDifference, edit: &Edit) -> Vec<OfChange> {
         let (node, values) = (first.node, || (edit.clone(), first.arguments.clone()));
-        let mut all = vec![OfChange::Asks {
-            node,
-            edit: edit.clone(),
-        }];
+        let mut all = vec![OfChange::Asks { node, edit: edit.clone() }];
         // The picture shows the number of voters, so only an edit that is too long to quote needs it in words.
         let is_plain = matches!(edit.line(), Line::VotesNeeded | Line::CopiesNeeded)
             && with_values(edit, &first.arguments).len() <= QUOTED_MAX;

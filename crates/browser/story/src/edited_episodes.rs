@@ -45,11 +45,7 @@ pub fn tell(episodes: &mut Vec<Episode>, statements: Vec<(Instant, OfChange)>) {
         let is_action = episode.author.is_some() && at == episode.began;
         let is_earlier =
             |told: &Sentence| told.at < at || (told.at == at && (is_action || statement.follows(&told.claim)));
-        let place = episode
-            .sentences
-            .iter()
-            .rposition(is_earlier)
-            .map_or(0, |last| last + 1);
+        let place = episode.sentences.iter().rposition(is_earlier).map_or(0, |last| last + 1);
         insert(episode, place, at, Claim::Edited(statement));
     }
     shorten(episodes);
@@ -81,18 +77,10 @@ fn shorten(episodes: &mut Vec<Episode>) {
             continue;
         }
         let untold = Vec::from_iter(episodes.drain(kept..end).flat_map(|episode| episode.sentences));
-        let elections = untold
-            .iter()
-            .filter(|told| matches!(told.claim, Claim::Elected { .. }))
-            .count();
+        let elections = untold.iter().filter(|told| matches!(told.claim, Claim::Elected { .. })).count();
         if let (Some(last), 2..) = (untold.last(), elections) {
             let episode = &mut episodes[kept - 1];
-            insert(
-                episode,
-                episode.sentences.len(),
-                last.at,
-                Claim::Edited(OfChange::GoesOnSo { elections }),
-            );
+            insert(episode, episode.sentences.len(), last.at, Claim::Edited(OfChange::GoesOnSo { elections }));
         }
         start = kept + 1;
     }

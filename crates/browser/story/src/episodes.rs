@@ -193,18 +193,10 @@ impl Story {
     /// Returns the one thing to try next. Returns `None` while an episode is open, nodes start, or an election is due.
     pub fn suggestion(&self, cluster: &Cluster) -> Option<Suggestion> {
         let lengthen = self.slow_trip_ms.map(Suggestion::LengthenTimers);
-        let held = cluster
-            .flights
-            .between(Instant::NEVER, Instant::NEVER)
-            .find(|flight| flight.is_held());
+        let held = cluster.flights.between(Instant::NEVER, Instant::NEVER).find(|flight| flight.is_held());
         let release = held.map(|flight| Suggestion::Release(flight.id, flight.to));
-        let next = lengthen
-            .or(release)
-            .or_else(|| self.tried.next(cluster, self.has_held(cluster)));
-        let is_call = matches!(
-            next,
-            Some(Suggestion::Push | Suggestion::PushMany(..) | Suggestion::Pop)
-        );
+        let next = lengthen.or(release).or_else(|| self.tried.next(cluster, self.has_held(cluster)));
+        let is_call = matches!(next, Some(Suggestion::Push | Suggestion::PushMany(..) | Suggestion::Pop));
         if self.is_open() || (is_call && steady_leader(cluster).is_none() && !has_unseen(cluster)) {
             return None;
         }
@@ -214,11 +206,7 @@ impl Story {
     /// Returns the episodes, for what the checkers find in them, and the instant up to which the story has come.
     pub(crate) fn told_so_far(&mut self, now: Instant) -> (&mut Vec<Episode>, Option<Instant>) {
         let last = self.episodes.last().map(Episode::last_instant);
-        let until = if self.is_watching() || self.is_open() {
-            last
-        } else {
-            Some(now)
-        };
+        let until = if self.is_watching() || self.is_open() { last } else { Some(now) };
         (&mut self.episodes, until)
     }
 
@@ -359,10 +347,9 @@ impl Story {
                 Claim::Violated { guarantee, .. } if restates_rule(guarantee) => {
                     ("violation", "A node takes a wrong step")
                 }
-                Claim::Violated {
-                    guarantee: Guarantee::CommitsInTime | Guarantee::Converges,
-                    ..
-                } => ("stuck", "The cluster is stuck"),
+                Claim::Violated { guarantee: Guarantee::CommitsInTime | Guarantee::Converges, .. } => {
+                    ("stuck", "The cluster is stuck")
+                }
                 _ => ("violation", "A guarantee is violated"),
             };
             if title == "stuck"
@@ -388,12 +375,7 @@ impl Story {
             story.roll_back(at);
         }
         let numbers = story.episodes.last().map_or(0, |last| last.number) + 1..;
-        story.episodes.extend(
-            others
-                .into_iter()
-                .zip(numbers)
-                .map(|(episode, number)| Episode { number, ..episode }),
-        );
+        story.episodes.extend(others.into_iter().zip(numbers).map(|(episode, number)| Episode { number, ..episode }));
         story
     }
 
@@ -440,10 +422,7 @@ impl Story {
         }
         self.load_total = None;
         (self.count, self.has_changed) = (self.count + 1, true);
-        self.said = Said {
-            anything: true,
-            ..Said::default()
-        };
+        self.said = Said { anything: true, ..Said::default() };
         self.episodes.push(Episode {
             number: self.count,
             title,

@@ -68,14 +68,9 @@ pub enum Period {
 
 impl Traffic {
     fn of<'a>(flights: impl Iterator<Item = &'a Flight>, period: Period) -> Traffic {
-        let (all, heartbeats) = flights.fold((0, 0), |(all, heartbeats), flight| {
-            (all + 1, heartbeats + usize::from(flight.is_heartbeat()))
-        });
-        Traffic {
-            messages: all - heartbeats,
-            heartbeats,
-            period,
-        }
+        let (all, heartbeats) = flights
+            .fold((0, 0), |(all, heartbeats), flight| (all + 1, heartbeats + usize::from(flight.is_heartbeat())));
+        Traffic { messages: all - heartbeats, heartbeats, period }
     }
 }
 
@@ -150,32 +145,15 @@ impl Flights {
     /// Updates the list from something that a node reported at `at`. Ignores events that are not about messages.
     pub fn record(&mut self, at: Instant, event: &NodeEvent, is_up: impl Fn(NodeId) -> bool) {
         match event {
-            NodeEvent::Sent {
-                message,
-                to,
-                summary,
-                fate,
-            } => {
+            NodeEvent::Sent { message, to, summary, fate } => {
                 // The flight time of a held message says nothing about the others.
-                let mut others = self
-                    .messages
-                    .iter()
-                    .rev()
-                    .filter(|flight| flight.ends != Instant::NEVER);
+                let mut others = self.messages.iter().rev().filter(|flight| flight.ends != Instant::NEVER);
                 let usual = others.next().map_or(FLIGHT_DEFAULT, |last| last.ends.since(last.sent));
                 let (ends, arrives) = match fate {
                     Fate::Arrives { at_us, .. } => (Instant(*at_us), is_up(*to)),
                     Fate::Lost | Fate::Cut => (at + usual, false),
                 };
-                self.insert(Flight {
-                    id: *message,
-                    to: *to,
-                    sent: at,
-                    due: ends,
-                    ends,
-                    arrives,
-                    summary: *summary,
-                });
+                self.insert(Flight { id: *message, to: *to, sent: at, due: ends, ends, arrives, summary: *summary });
             }
             NodeEvent::Altered { message, action } => match (self.known(*message), action) {
                 (Some(flight), MessageAction::Hold) => {
@@ -186,11 +164,7 @@ impl Flights {
                 (Some(flight), MessageAction::Deliver) => flight.ends = at,
                 _ => {}
             },
-            NodeEvent::Dropped {
-                message: Some(message),
-                why: DropReason::Cut | DropReason::ByHand,
-                ..
-            } => {
+            NodeEvent::Dropped { message: Some(message), why: DropReason::Cut | DropReason::ByHand, .. } => {
                 if let Some(flight) = self.known(*message) {
                     (flight.ends, flight.arrives) = (at, false);
                 }
@@ -217,8 +191,7 @@ impl Flights {
 
     /// Returns the messages that are in flight at `at` and will arrive, unless someone holds them.
     pub fn arriving(&self, at: Instant) -> impl Iterator<Item = &Flight> {
-        self.between(at, at)
-            .filter(move |flight| flight.arrives && flight.ends > at)
+        self.between(at, at).filter(move |flight| flight.arrives && flight.ends > at)
     }
 
     /// Counts the messages that the ring shows at an instant at which time stands still.
@@ -231,11 +204,7 @@ impl Flights {
     /// anybody can read it.
     pub fn lately(&self, at: Instant) -> Traffic {
         let since = Instant(at.0.saturating_sub(Duration::from_millis(1_000).0));
-        let period = if self.has_forgotten(since) {
-            Period::PartOfSecond
-        } else {
-            Period::Second
-        };
+        let period = if self.has_forgotten(since) { Period::PartOfSecond } else { Period::Second };
         Traffic::of(self.between(since, at), period)
     }
 
@@ -246,21 +215,13 @@ impl Flights {
 
     /// Returns twice the flight time of the fastest message between two instants, rounded down to ten milliseconds.
     pub(crate) fn round_trip_ms(&self, from: Instant, until: Instant) -> Option<u64> {
-        let arriving = self
-            .between(from, until)
-            .filter(|flight| flight.arrives && flight.due != Instant::NEVER);
-        arriving
-            .map(|flight| flight.due.since(flight.sent).0 / 5_000 * 10)
-            .min()
+        let arriving = self.between(from, until).filter(|flight| flight.arrives && flight.due != Instant::NEVER);
+        arriving.map(|flight| flight.due.since(flight.sent).0 / 5_000 * 10).min()
     }
 
     /// Marks all messages to `node` as lost, because it stopped at `at`.
     pub fn stopped(&mut self, node: NodeId, at: Instant) {
-        for flight in self
-            .messages
-            .iter_mut()
-            .filter(|flight| flight.to == node && flight.ends > at)
-        {
+        for flight in self.messages.iter_mut().filter(|flight| flight.to == node && flight.ends > at) {
             flight.arrives = false;
         }
     }
@@ -269,10 +230,7 @@ impl Flights {
     pub fn between(&self, from: Instant, until: Instant) -> impl Iterator<Item = &Flight> {
         let earliest = from.0.saturating_sub(self.longest.0);
         let first = self.messages.partition_point(|flight| flight.sent.0 < earliest);
-        let begun = self
-            .messages
-            .range(first..)
-            .take_while(move |flight| flight.sent <= until);
+        let begun = self.messages.range(first..).take_while(move |flight| flight.sent <= until);
         begun.filter(move |flight| flight.ends >= from)
     }
 }

@@ -103,11 +103,7 @@ impl Journal {
     pub fn add(&mut self, at: Instant, record: Record) {
         let position = self.until(at).len();
         if let Record::Action(action) = &record {
-            for (_, earlier) in self.entries[..position]
-                .iter_mut()
-                .rev()
-                .take_while(|(then, _)| *then == at)
-            {
+            for (_, earlier) in self.entries[..position].iter_mut().rev().take_while(|(then, _)| *then == at) {
                 if let Record::Action(earlier) = earlier
                     && earlier.id == action.id
                 {
@@ -119,8 +115,7 @@ impl Journal {
         if self.entries.len() > ENTRIES_MAX {
             *self = self.between(self.entries[ENTRIES_MAX / 2].0, Instant::NEVER);
             // Thousands of calls may wait.
-            self.entries
-                .drain(..self.entries.len().saturating_sub(ENTRIES_MAX * 3 / 4));
+            self.entries.drain(..self.entries.len().saturating_sub(ENTRIES_MAX * 3 / 4));
         }
     }
 
@@ -221,12 +216,7 @@ impl Journal {
     #[deny(clippy::wildcard_enum_match_arm)]
     pub fn lasting_acts(&self, at: Instant) -> Vec<(Instant, &ToldAct)> {
         let (mut seen, mut acts) = (Vec::new(), Vec::new());
-        for (then, record) in self
-            .until(at)
-            .iter()
-            .rev()
-            .take_while(|(_, record)| !record.ends_history())
-        {
+        for (then, record) in self.until(at).iter().rev().take_while(|(_, record)| !record.ends_history()) {
             let Record::Action(action) = record else { continue };
             for act in action.acts.iter().rev() {
                 let subject = match *act {
@@ -282,8 +272,7 @@ impl Journal {
             self.queue_at(after).map(Record::Queue),
         ];
         state.into_iter().flatten().for_each(|record| put(after, record));
-        part.entries
-            .extend(self.until(until).iter().skip(self.until(after).len()).cloned());
+        part.entries.extend(self.until(until).iter().skip(self.until(after).len()).cloned());
         part
     }
 

@@ -78,8 +78,7 @@ impl Lanes {
     /// Stores a message that has just been sent, if it matters.
     pub fn add(&mut self, flight: &Flight, cluster: &Cluster, read_since: Option<Instant>) {
         if matches!(meaning(flight, cluster, read_since), Meaning::Says(_)) {
-            self.messages
-                .drain(..self.messages.len().saturating_sub(MESSAGES_MAX - 1));
+            self.messages.drain(..self.messages.len().saturating_sub(MESSAGES_MAX - 1));
             let earlier = self.messages.partition_point(|known| known.sent <= flight.sent);
             self.messages.insert(earlier, *flight);
         }
@@ -90,8 +89,7 @@ impl Lanes {
     pub(crate) fn make_room_after(&mut self, told_until: Instant, now: Instant) {
         if self.messages.len() >= MESSAGES_MAX - 1 {
             let before = Instant(now.0.saturating_sub(UNTOLD_MAX.0));
-            self.messages
-                .retain(|flight| flight.sent <= told_until || flight.sent >= before);
+            self.messages.retain(|flight| flight.sent <= told_until || flight.sent >= before);
         }
     }
 
@@ -112,9 +110,7 @@ impl Lanes {
     pub(crate) fn continued(&self, at: Instant, other: Lanes) -> Lanes {
         let mut lanes = self.clone();
         lanes.roll_back(at);
-        lanes
-            .messages
-            .extend(other.messages.into_iter().filter(|flight| flight.sent >= at));
+        lanes.messages.extend(other.messages.into_iter().filter(|flight| flight.sent >= at));
         lanes.talks = self.talks.continued(at, other.talks);
         for (position, changes) in other.changes.into_iter().enumerate() {
             for (since, look) in changes.into_iter().filter(|(since, _)| *since >= at) {
@@ -151,11 +147,7 @@ impl Lanes {
     /// machine.
     pub fn complete(&self, flights: &mut Flights, since: Instant, at: Instant) {
         let sent = self.messages.partition_point(|flight| flight.sent <= at);
-        for flight in self
-            .messages
-            .range(..sent)
-            .filter(|flight| flight.sent >= since && flight.ends > at)
-        {
+        for flight in self.messages.range(..sent).filter(|flight| flight.sent >= since && flight.ends > at) {
             if !flights.between(at, at).any(|known| known.id == flight.id) {
                 flights.insert(*flight);
             }

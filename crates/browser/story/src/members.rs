@@ -33,27 +33,20 @@ pub fn free_number(cluster: &Cluster, is_reserved: &dyn Fn(NodeId) -> bool) -> R
 
 /// Returns the configuration if it is committed, and a majority follows the leader that says so.
 fn committed(cluster: &Cluster) -> Option<&Configuration> {
-    let status = cluster
-        .leader()
-        .filter(|leader| cluster.followers(leader).is_enough())?
-        .status
-        .as_ref()?;
+    let status = cluster.leader().filter(|leader| cluster.followers(leader).is_enough())?.status.as_ref()?;
     (status.commit_index >= status.configuration_index).then_some(&status.configuration)
 }
 
 /// Reports whether the nodes have reported what a request asks for.
 pub fn is_fulfilled(cluster: &Cluster, request: &AdminRequest) -> bool {
     let is_reached = |now: &Configuration| {
-        !now.is_joint
-            && goals(request)
-                .iter()
-                .all(|&(id, goal)| now.standing(id) == goal && now.goal(id) == goal)
+        !now.is_joint && goals(request).iter().all(|&(id, goal)| now.standing(id) == goal && now.goal(id) == goal)
     };
     match request {
         AdminRequest::ChangeMembers(_) => committed(cluster).is_some_and(is_reached),
-        AdminRequest::TransferLeadership(to) => cluster
-            .leader()
-            .is_some_and(|leader| to.is_none_or(|to| to == leader.id)),
+        AdminRequest::TransferLeadership(to) => {
+            cluster.leader().is_some_and(|leader| to.is_none_or(|to| to == leader.id))
+        }
     }
 }
 
@@ -70,30 +63,16 @@ pub fn is_safely_out(cluster: &Cluster, node: &Node) -> bool {
 /// Returns the change that withdraws the plan in progress. A joint configuration can only be finished.
 pub fn withdrawal(cluster: &Cluster) -> Option<Change> {
     let plan = Some(cluster.configuration()).filter(|plan| plan.is_changing() && !plan.is_joint)?;
-    let before = cluster
-        .leader()?
-        .log
-        .iter()
-        .rev()
-        .find_map(|entry| match &entry.payload {
-            Payload::Configuration(before) if !before.is_changing() => Some(before),
-            _ => None,
-        });
-    let goals = plan
-        .members
-        .iter()
-        .filter_map(|member| match (member.is_voter, member.goal == Standing::Voter) {
-            (true, false) => Some((member.id, Standing::Voter)),
-            (false, true) => Some((
-                member.id,
-                before.map_or(Standing::Outside, |before| before.standing(member.id)),
-            )),
-            _ => None,
-        });
-    Some(Change {
-        goals: goals.collect(),
-        ..Change::default()
-    })
+    let before = cluster.leader()?.log.iter().rev().find_map(|entry| match &entry.payload {
+        Payload::Configuration(before) if !before.is_changing() => Some(before),
+        _ => None,
+    });
+    let goals = plan.members.iter().filter_map(|member| match (member.is_voter, member.goal == Standing::Voter) {
+        (true, false) => Some((member.id, Standing::Voter)),
+        (false, true) => Some((member.id, before.map_or(Standing::Outside, |before| before.standing(member.id)))),
+        _ => None,
+    });
+    Some(Change { goals: goals.collect(), ..Change::default() })
 }
 
 /// Says how far a change has come. `unanswered` is the oldest request that no leader has answered yet.
@@ -165,13 +144,7 @@ pub fn tag(cluster: &Cluster, node: &Node) -> &'static str {
         (true, true, true) => "old+new",
         (true, true, false) => "old",
         (true, false, true) => "new",
-        _ if node
-            .status
-            .as_ref()
-            .is_some_and(|status| status.configuration != *configuration) =>
-        {
-            "≠ members"
-        }
+        _ if node.status.as_ref().is_some_and(|status| status.configuration != *configuration) => "≠ members",
         _ if cluster.is_deaf(node.id) => "deaf",
         _ => "",
     }
@@ -185,10 +158,7 @@ pub fn stretch(node: &Node) -> Option<String> {
 
 /// Returns the longest election timeout of any node that is up. On a busy machine, nodes stretch the configured one.
 pub fn longest_timeout(cluster: &Cluster, configured: Duration) -> Duration {
-    let statuses = cluster
-        .nodes()
-        .filter(|node| node.is_up())
-        .filter_map(|node| node.status.as_ref());
+    let statuses = cluster.nodes().filter(|node| node.is_up()).filter_map(|node| node.status.as_ref());
     let tenths = statuses.fold(10, |most, status| status.stretch_tenths.max(most));
     Duration(configured.0 * u64::from(tenths) / 10)
 }

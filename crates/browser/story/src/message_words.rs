@@ -36,11 +36,7 @@ pub fn meaning(flight: &Flight, cluster: &Cluster, read_since: Option<Instant>) 
         | MessageSummary::RequestVote { .. }
         | MessageSummary::Vote { .. } => trace::message_words::in_election(&flight.summary).unwrap_or_default(),
         MessageSummary::Heartbeat { .. } if !flight.arrives => return Meaning::Routine,
-        MessageSummary::Heartbeat {
-            term,
-            prev_log_index,
-            leader_commit,
-        } => match &receiver.status {
+        MessageSummary::Heartbeat { term, prev_log_index, leader_commit } => match &receiver.status {
             Some(status) if status.term != term || status.leader != Some(sender.id) => "I lead",
             Some(status) if status.last_index < prev_log_index && sent_before(flight, cluster) < prev_log_index => {
                 "up to date?"
@@ -68,9 +64,7 @@ pub fn meaning(flight: &Flight, cluster: &Cluster, read_since: Option<Instant>) 
         MessageSummary::SnapshotReceived { .. } => "got it",
         MessageSummary::TimeoutNow { .. } => "take over",
         MessageSummary::Rejoin { .. } => "my disk is empty",
-        MessageSummary::RejoinAnswer {
-            admitted_at: Some(_), ..
-        } => "catch up first",
+        MessageSummary::RejoinAnswer { admitted_at: Some(_), .. } => "catch up first",
         MessageSummary::RejoinAnswer { .. } => "my state",
     };
     Meaning::Says(word.to_owned())
@@ -132,9 +126,6 @@ pub fn of_entries(first: LogIndex, last: LogIndex) -> String {
 /// Counts the entries from `first` to `last` that are no bookkeeping, but stops at two. An entry that the node no longer
 /// has counts.
 fn news(node: &Node, first: LogIndex, last: LogIndex) -> usize {
-    let is_news = |index: &u64| {
-        node.entry(LogIndex(*index))
-            .is_none_or(|entry| !is_bookkeeping(&entry.payload))
-    };
+    let is_news = |index: &u64| node.entry(LogIndex(*index)).is_none_or(|entry| !is_bookkeeping(&entry.payload));
     (first.0..=last.0).filter(is_news).take(2).count()
 }

@@ -18,10 +18,7 @@ pub struct DataLoss {
 impl fmt::Display for DataLoss {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let DataLoss { lost, all } = self;
-        write!(
-            f,
-            "Voters without their data: {lost} of {all}. No leader can be elected."
-        )
+        write!(f, "Voters without their data: {lost} of {all}. No leader can be elected.")
     }
 }
 
@@ -49,10 +46,7 @@ fn loss_of(cluster: &Cluster, has_lost_data: fn(&Node) -> bool) -> Option<DataLo
     let has_data = |id| !cluster.node(id).is_some_and(has_lost_data);
     let kept = cluster.threshold().count(cluster.configuration(), &has_data).weakest();
     // An edit can ask for more nodes than there are.
-    (!kept.is_enough() && kept.count < kept.all).then_some(DataLoss {
-        lost: kept.all - kept.count,
-        all: kept.all,
-    })
+    (!kept.is_enough() && kept.count < kept.all).then_some(DataLoss { lost: kept.all - kept.count, all: kept.all })
 }
 
 /// Reports whether the cluster needs a recovery, and waiting can bring no better log: a majority runs in memory, or all run and are empty.
@@ -103,11 +97,9 @@ mod tests {
 
     #[test]
     fn founders_that_wait_for_each_other_have_lost_nothing() {
-        for (wiped, empty_disk, is_loss) in [
-            (4, EmptyDisk::Unknown, false),
-            (4, EmptyDisk::Wiped, true),
-            (3, EmptyDisk::Unknown, true),
-        ] {
+        for (wiped, empty_disk, is_loss) in
+            [(4, EmptyDisk::Unknown, false), (4, EmptyDisk::Wiped, true), (3, EmptyDisk::Unknown, true)]
+        {
             let mut cluster = four(wiped, Storage::Opfs);
             (1..=4).for_each(|id| cluster.set(NodeId(id), |node| node.empty_disk = empty_disk));
             assert_eq!(data_loss(&cluster).is_some(), is_loss, "{wiped} {empty_disk:?}");

@@ -33,10 +33,7 @@ impl Passage {
     pub fn of(run: RunId, all: &[Episode], (first, last): (usize, usize), end: Instant) -> Option<Passage> {
         // An instant cannot be divided, so the episodes that share its first or its last instant belong to the passage.
         let began = all.get(first)?.began;
-        let first = all[..first]
-            .iter()
-            .rposition(|it| it.began < began)
-            .map_or(0, |before| before + 1);
+        let first = all[..first].iter().rposition(|it| it.began < began).map_or(0, |before| before + 1);
         // A recovery begins another run.
         let is_recovery = |episode: &Episode| episode.sentences.iter().any(|told| told.claim == Claim::Recovered);
         let is_joined = |pair: &&[Episode]| {
@@ -46,41 +43,24 @@ impl Passage {
         let last = last + all.get(last..)?.windows(2).take_while(is_joined).count();
         let episodes = all.get(first..=last)?;
         let (opening, closing) = (episodes.first()?, episodes.last()?);
-        let earliest = all[..first]
-            .last()
-            .and_then(|before| before.ended)
-            .map_or(Instant(0), |ended| ended + Duration(2));
+        let earliest =
+            all[..first].last().and_then(|before| before.ended).map_or(Instant(0), |ended| ended + Duration(2));
         let from = match opening.sentences.first() {
             // It begins when a node handles its timer, which a real node does a little late.
-            Some(Sentence {
-                claim: Claim::Elected { .. },
-                ..
-            }) => Instant(opening.began.0.saturating_sub(TAIL.0))
-                .max(earliest)
-                .min(opening.began),
+            Some(Sentence { claim: Claim::Elected { .. }, .. }) => {
+                Instant(opening.began.0.saturating_sub(TAIL.0)).max(earliest).min(opening.began)
+            }
             _ => opening.began,
         };
         let next = all.get(last + 1).map_or(end, |next| match next.sentences.first() {
             // No action begins this episode.
-            Some(Sentence {
-                claim: Claim::Violated { .. },
-                ..
-            }) => next.began,
+            Some(Sentence { claim: Claim::Violated { .. }, .. }) => next.began,
             _ => just_before(next.began),
         });
-        let until = closing
-            .ended
-            .map_or(end, |ended| ended + TAIL)
-            .min(next)
-            .max(closing.ended.unwrap_or(closing.began));
+        let until =
+            closing.ended.map_or(end, |ended| ended + TAIL).min(next).max(closing.ended.unwrap_or(closing.began));
         let sentences = episodes.iter().flat_map(|episode| episode.sentences.clone()).collect();
-        Some(Passage {
-            run,
-            from,
-            until,
-            sentences,
-            recall: opening.recall.clone(),
-        })
+        Some(Passage { run, from, until, sentences, recall: opening.recall.clone() })
     }
 
     /// Returns all episodes that begin after an instant, up to the end of their story.
@@ -126,8 +106,7 @@ impl Passage {
     /// election on the far side. Without such an election, returns the given position.
     pub fn end_of_election(all: &[Episode], position: usize) -> usize {
         let tells = |at: usize, is_it: fn(&Claim) -> bool| {
-            all.get(at)
-                .is_some_and(|it| it.sentences.iter().any(|told| is_it(&told.claim)))
+            all.get(at).is_some_and(|it| it.sentences.iter().any(|told| is_it(&told.claim)))
         };
         if !tells(position, |claim| {
             matches!(

@@ -58,11 +58,7 @@ pub struct Teller {
 impl Teller {
     /// Starts at an instant, with nodes that are numbered from 1 to `count` and are down.
     pub fn new(at: Instant, count: u8) -> Teller {
-        Teller {
-            cluster: Cluster::new((1..=count).map(NodeId)),
-            now: at,
-            ..Teller::default()
-        }
+        Teller { cluster: Cluster::new((1..=count).map(NodeId)), now: at, ..Teller::default() }
     }
 
     /// Notes the edits that the nodes follow from an instant on. No journal has them.
@@ -108,9 +104,7 @@ impl Teller {
             // The clock of the last boot can have been ahead. What that did later is no news about this one.
             self.news.retain(|(then, other, _)| *other != node || *then <= at);
         }
-        let position = self
-            .news
-            .partition_point(|(then, other, _)| (*then, *other) <= (at, node));
+        let position = self.news.partition_point(|(then, other, _)| (*then, *other) <= (at, node));
         self.news.insert(position, (at, node, news));
     }
 
@@ -124,11 +118,7 @@ impl Teller {
             .news
             .iter()
             .find(|(.., news)| matches!(news, NodeNews::Report(report) if report.events.iter().any(wins)));
-        self.entries
-            .entries()
-            .first()
-            .map(|(at, _)| *at)
-            .or(won.map(|(at, ..)| *at))
+        self.entries.entries().first().map(|(at, _)| *at).or(won.map(|(at, ..)| *at))
     }
 
     /// Adds what the checkers have found up to the last instant that was told. Reports whether the story has changed.
@@ -274,10 +264,7 @@ impl Teller {
             Record::Load(count, failed) => self.story.count_load(*count as usize, *failed as usize),
             Record::Setup(setup) => {
                 (self.setup, self.story.timing) = (*setup, setup.timing);
-                setup
-                    .node_count
-                    .into_iter()
-                    .for_each(|count| self.cluster.set_node_count(count.into()));
+                setup.node_count.into_iter().for_each(|count| self.cluster.set_node_count(count.into()));
                 self.cluster.set_rules(setup.rules);
                 self.cluster.options = Options::of(setup.features);
                 self.cluster.members().into_iter().for_each(|id| self.set_storage(id));

@@ -43,10 +43,7 @@ impl Journal {
 
     /// Likewise, with a ticket for each call whose author passes a test.
     pub fn viewpoint_of(&self, at: Instant, is_own: fn(Author) -> bool) -> Viewpoint {
-        let own = self
-            .shown_calls(at)
-            .into_iter()
-            .filter(|call| is_own(call.action.author));
+        let own = self.shown_calls(at).into_iter().filter(|call| is_own(call.action.author));
         let tickets = own.enumerate().map(|(position, call)| Ticket {
             id: call.action.id,
             name: call_name(call.operation),
@@ -69,11 +66,8 @@ impl Cluster {
     /// Returns the node that a person talks to from a place: the leader of that side, if it has one.
     pub fn node_at_place(&self, place: Option<NodeId>) -> NodeId {
         // A side without a member is no side of the cluster.
-        let has_member = |id: &NodeId| {
-            self.side_of(*id)
-                .into_iter()
-                .any(|id| self.node(id).is_some_and(Node::is_member))
-        };
+        let has_member =
+            |id: &NodeId| self.side_of(*id).into_iter().any(|id| self.node(id).is_some_and(Node::is_member));
         let stood = place
             .filter(|id| self.node(*id).is_some() && has_member(id))
             .or(self.leader().map(|leader| leader.id))

@@ -29,15 +29,8 @@ pub enum Kind {
 
 impl Kind {
     /// All kinds, in the order in which the page tries them.
-    pub const ALL: [Kind; 7] = [
-        Kind::First,
-        Kind::Tie,
-        Kind::Without,
-        Kind::Lost,
-        Kind::Earlier,
-        Kind::Crash,
-        Kind::CutOff,
-    ];
+    pub const ALL: [Kind; 7] =
+        [Kind::First, Kind::Tie, Kind::Without, Kind::Lost, Kind::Earlier, Kind::Crash, Kind::CutOff];
 
     /// Returns its name in the list of what was tried.
     pub fn name(self) -> &'static str {
@@ -83,17 +76,13 @@ pub struct Candidates(u64);
 impl Candidates {
     /// Returns the nodes in ascending order.
     pub fn iter(self) -> impl Iterator<Item = NodeId> {
-        (0..64)
-            .filter(move |bit| self.0 >> bit & 1 == 1)
-            .map(|bit| NodeId(bit + 1))
+        (0..64).filter(move |bit| self.0 >> bit & 1 == 1).map(|bit| NodeId(bit + 1))
     }
 }
 
 impl FromIterator<NodeId> for Candidates {
     fn from_iter<I: IntoIterator<Item = NodeId>>(nodes: I) -> Candidates {
-        let bits = nodes
-            .into_iter()
-            .filter_map(|id| 1_u64.checked_shl(u32::from(id.0).checked_sub(1)?));
+        let bits = nodes.into_iter().filter_map(|id| 1_u64.checked_shl(u32::from(id.0).checked_sub(1)?));
         Candidates(bits.fold(0, |all, bit| all | bit))
     }
 }
@@ -212,14 +201,8 @@ impl Ending {
     /// Returns a sentence for each difference, the most important first.
     pub fn differences(&self) -> Vec<String> {
         let Ending { real, other } = self;
-        if let Some(harm) = real
-            .harm
-            .filter(|_| other.is_judged && other.violation.is_none() && other.harm.is_none())
-        {
-            return vec![
-                "With the rule, the same moves do no harm.".to_owned(),
-                format!("Without it: {harm}"),
-            ];
+        if let Some(harm) = real.harm.filter(|_| other.is_judged && other.violation.is_none() && other.harm.is_none()) {
+            return vec!["With the rule, the same moves do no harm.".to_owned(), format!("Without it: {harm}")];
         }
         let verdict = match (real.violation, other.violation) {
             (was, Some(now)) if was != Some(now) && restates_rule(now) => {
@@ -242,25 +225,21 @@ impl Ending {
                 Some(format!("{node} leads in {now} instead of {was}."))
             }
             (Some(_), None) => Some("No leader has a majority.".to_owned()),
-            (None, Some((now, _))) => Some(format!(
-                "{now} leads. At the end of the episode itself, no leader had a majority."
-            )),
+            (None, Some((now, _))) => {
+                Some(format!("{now} leads. At the end of the episode itself, no leader had a majority."))
+            }
             _ => None,
         };
         let counts = real.items().zip(other.items()).filter(|(was, now)| was != now);
-        let items = counts.map(
-            |(was, now)| match (&other.waiting, real.queues.as_deref(), other.queues.as_deref()) {
-                (Some(call @ Operation::Write(_)), ..) if real.waiting.is_none() => {
-                    format!("“{}” has no answer yet, and no effect.", call_name(call))
-                }
-                (_, Some([one]), Some([two])) if was.max(now) <= 5 => format!(
-                    "The queue has {} instead of {}.",
-                    listed(&two.items),
-                    listed(&one.items)
-                ),
-                _ => format!("The number of items is {now} instead of {was}."),
-            },
-        );
+        let items = counts.map(|(was, now)| match (&other.waiting, real.queues.as_deref(), other.queues.as_deref()) {
+            (Some(call @ Operation::Write(_)), ..) if real.waiting.is_none() => {
+                format!("“{}” has no answer yet, and no effect.", call_name(call))
+            }
+            (_, Some([one]), Some([two])) if was.max(now) <= 5 => {
+                format!("The queue has {} instead of {}.", listed(&two.items), listed(&one.items))
+            }
+            _ => format!("The number of items is {now} instead of {was}."),
+        });
         let harm = (other.harm.filter(|_| other.harm != real.harm)).map(|harm| harm.to_string());
         let rivals = other.leader.zip(other.rival).filter(|_| real.rival.is_none());
         let rivals = rivals.map(|((one, _), two)| format!("{one} and {two} both lead, and both can commit."));
@@ -318,19 +297,14 @@ impl Hindrance {
         let end = |node: &Node| (node.last_term(), node.last_index());
         let votes =
             |voter: &Node| voter.standing == Standing::Voter && takes_part(voter) && is_reached(cluster, node, voter);
-        let leader = cluster
-            .leader()
-            .filter(|leader| works(leader) && reaches_majority(cluster, leader));
+        let leader = cluster.leader().filter(|leader| works(leader) && reaches_majority(cluster, leader));
         if node.non_voter().is_some() {
             Hindrance::NoVoter(id)
         } else if !cluster.edits.is_empty() {
             Hindrance::Edited(id)
         } else if !reaches_majority(cluster, node) {
             Hindrance::Apart(id)
-        } else if !cluster
-            .tally_for(node, &|voter| votes(voter) && end(voter) <= end(node))
-            .is_enough()
-        {
+        } else if !cluster.tally_for(node, &|voter| votes(voter) && end(voter) <= end(node)).is_enough() {
             let newer = cluster.nodes().filter(|voter| votes(voter) && end(voter) > end(node));
             Hindrance::OlderLog(id, newer.map(|voter| voter.id).collect())
         } else {
@@ -357,10 +331,9 @@ impl fmt::Display for Hindrance {
             }
             Hindrance::Edited(node) => write!(f, "In this edited run, being first does not make {node} the leader."),
             Hindrance::HasWon(node) => write!(f, "{node} has won this election. Choose another node."),
-            Hindrance::Unlucky(node) => write!(
-                f,
-                "The log of {node} is good enough, but being first does not make it the leader here."
-            ),
+            Hindrance::Unlucky(node) => {
+                write!(f, "The log of {node} is good enough, but being first does not make it the leader here.")
+            }
         }
     }
 }
@@ -380,14 +353,8 @@ mod tests {
             waiting: None,
             is_judged: false,
         };
-        let ending = Ending {
-            real: led_by(1, None),
-            other: led_by(2, Some(NodeId(1))),
-        };
-        assert_eq!(
-            ending.differences(),
-            ["Node 2 and Node 1 both lead, and both can commit."]
-        );
+        let ending = Ending { real: led_by(1, None), other: led_by(2, Some(NodeId(1))) };
+        assert_eq!(ending.differences(), ["Node 2 and Node 1 both lead, and both can commit."]);
         assert_eq!(ending.common(), None);
     }
 }

@@ -40,10 +40,7 @@ impl Axis {
         };
         let per_us = 1.0 / self.viewport.us_per_px();
         let position = self.knots.partition_point(|(knot, _)| *knot <= at);
-        match (
-            position.checked_sub(1).map(|before| self.knots[before]),
-            self.knots.get(position),
-        ) {
+        match (position.checked_sub(1).map(|before| self.knots[before]), self.knots.get(position)) {
             (Some((before, x)), Some((after, next))) => {
                 let part = at.since(before).0 as f64 / after.since(before).0.max(1) as f64;
                 x + (next - x) * part
@@ -60,10 +57,7 @@ impl Axis {
         };
         let us_per_px = self.viewport.us_per_px();
         let position = self.knots.partition_point(|(_, knot)| *knot <= x);
-        let us = match (
-            position.checked_sub(1).map(|before| self.knots[before]),
-            self.knots.get(position),
-        ) {
+        let us = match (position.checked_sub(1).map(|before| self.knots[before]), self.knots.get(position)) {
             (Some((before, from)), Some((after, to))) => {
                 before.0 as f64 + after.since(before).0 as f64 * (x - from) / (to - from).max(1e-9)
             }
@@ -85,17 +79,10 @@ impl Axis {
         }
         let mut ticks = Vec::new();
         let mut free = 0.0;
-        for (at, x) in self
-            .knots
-            .iter()
-            .filter(|(_, x)| (0.0..=self.viewport.width_px()).contains(x))
-        {
+        for (at, x) in self.knots.iter().filter(|(_, x)| (0.0..=self.viewport.width_px()).contains(x)) {
             if *x >= free {
                 free = x + apart_px;
-                ticks.push(Tick {
-                    x: *x,
-                    label: format!("{:.4}", at.0 as f64 / 1e6),
-                });
+                ticks.push(Tick { x: *x, label: format!("{:.4}", at.0 as f64 / 1e6) });
             }
         }
         ticks
@@ -140,12 +127,7 @@ fn knots(mode: AxisMode, viewport: &Viewport, event_index: &EventIndex, now: Ins
 fn instants_after(event_index: &EventIndex, at: Instant, most: usize) -> Vec<Instant> {
     let window = event_index.window(&event_index.informative, at, Instant::NEVER);
     let both = |flight: Flight| [flight.sent, flight.ends];
-    let mut all: Vec<Instant> = event_index
-        .informative
-        .from(window.start)
-        .take(most * 2)
-        .flat_map(both)
-        .collect();
+    let mut all: Vec<Instant> = event_index.informative.from(window.start).take(most * 2).flat_map(both).collect();
     for marks in [&event_index.rare, &event_index.commits] {
         all.extend(marks.from(marks.before(at)).take(most).map(|mark| mark.at));
     }
@@ -158,13 +140,7 @@ fn instants_after(event_index: &EventIndex, at: Instant, most: usize) -> Vec<Ins
 /// Returns the last instants before `at`, falling and without duplicates; about `most` of each kind.
 fn instants_before(event_index: &EventIndex, at: Instant, most: usize) -> Vec<Instant> {
     let both = |flight: Flight| [flight.sent, flight.ends];
-    let mut all: Vec<Instant> = event_index
-        .informative
-        .iter()
-        .rev()
-        .take(most * 2)
-        .flat_map(both)
-        .collect();
+    let mut all: Vec<Instant> = event_index.informative.iter().rev().take(most * 2).flat_map(both).collect();
     for marks in [&event_index.rare, &event_index.commits] {
         all.extend(marks.iter().rev().take(most).map(|mark| mark.at));
     }

@@ -40,11 +40,7 @@ impl Cone {
         let arrives = |flight: &&Flight| flight.end == FlightEnd::Arrives;
         after.sort_by_key(|flight| flight.sent);
         for flight in after.iter().filter(arrives) {
-            if cone
-                .future
-                .get(&flight.id.from)
-                .is_some_and(|from| *from <= flight.sent)
-            {
+            if cone.future.get(&flight.id.from).is_some_and(|from| *from <= flight.sent) {
                 let known = cone.future.entry(flight.to).or_insert(flight.ends);
                 *known = (*known).min(flight.ends);
             }
@@ -67,10 +63,7 @@ impl Cone {
     /// Reports whether a message is in the past or in the future.
     pub fn has_flight(&self, flight: &Flight) -> bool {
         let led = self.past.get(&flight.to).is_some_and(|until| flight.ends <= *until);
-        let followed = self
-            .future
-            .get(&flight.id.from)
-            .is_some_and(|from| flight.sent >= *from);
+        let followed = self.future.get(&flight.id.from).is_some_and(|from| flight.sent >= *from);
         led || followed
     }
 
@@ -101,12 +94,10 @@ pub fn quorum(event_index: &EventIndex, commit: &Mark) -> Vec<Flight> {
         return Vec::new();
     };
     // A commit can wait for its last acknowledgement for any time. If the first one was lost, a routine one counts.
-    let latest_first = [&event_index.informative, &event_index.routine]
-        .into_iter()
-        .flat_map(|list| {
-            let sent = list.before(reign.from.min(commit.at))..list.until(commit.at);
-            list.range(sent).rev().take(LOOKED_AT_MAX)
-        });
+    let latest_first = [&event_index.informative, &event_index.routine].into_iter().flat_map(|list| {
+        let sent = list.before(reign.from.min(commit.at))..list.until(commit.at);
+        list.range(sent).rev().take(LOOKED_AT_MAX)
+    });
     let voters = voters_of(event_index, commit);
     let mut first: BTreeMap<NodeId, Flight> = BTreeMap::new();
     for flight in latest_first {
@@ -134,11 +125,7 @@ pub fn life(event_index: &EventIndex, index: LogIndex) -> Vec<Mark> {
     for &node in event_index.members() {
         let mut unsynced = false;
         let mut is_known = false;
-        let all = event_index
-            .fine
-            .iter()
-            .chain(event_index.commits.iter())
-            .chain(event_index.rare.iter());
+        let all = event_index.fine.iter().chain(event_index.commits.iter()).chain(event_index.rare.iter());
         let mut marks: Vec<Mark> = all.filter(|mark| mark.node == node).collect();
         marks.sort_by_key(|mark| mark.at);
         for mark in marks {

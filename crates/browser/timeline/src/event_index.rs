@@ -109,13 +109,7 @@ impl EventIndex {
         self.reach(at);
         match &event.what {
             RunEventKind::Reported { node, event: reported } => self.add_reported(at, *node, reported),
-            RunEventKind::Started {
-                node,
-                recovery,
-                role,
-                membership,
-                ..
-            } => {
+            RunEventKind::Started { node, recovery, role, membership, .. } => {
                 self.lanes.set(*node, at, membership.clone());
                 let last_index = recovery.last_index;
                 self.ending.remove(node);
@@ -126,23 +120,16 @@ impl EventIndex {
             RunEventKind::Crashed { node } if self.is_outside(*node, at) => self.end_node(at, *node, MarkKind::Stopped),
             RunEventKind::Crashed { node } => self.end_node(at, *node, MarkKind::Crashed),
             RunEventKind::Lost { node } => self.end_node(at, *node, MarkKind::Lost),
-            RunEventKind::FaultBegan { fault, text } => self.faults.push(Fault {
-                number: *fault,
-                from: at,
-                until: None,
-                text: text.clone(),
-            }),
+            RunEventKind::FaultBegan { fault, text } => {
+                self.faults.push(Fault { number: *fault, from: at, until: None, text: text.clone() })
+            }
             RunEventKind::FaultEnded { fault } => {
                 let lasting = self.faults.iter_mut().rev().find(|known| known.number == *fault);
                 if let Some(fault) = lasting.filter(|fault| fault.until.is_none()) {
                     fault.until = Some(at);
                 }
             }
-            RunEventKind::Invoked {
-                client,
-                call,
-                operation,
-            } => {
+            RunEventKind::Invoked { client, call, operation } => {
                 let operation = ClientOperation {
                     client: *client,
                     invoked: at,
@@ -222,10 +209,7 @@ impl EventIndex {
         // At that instant, it is not known that the receiver will crash.
         let unsure = |flight: &Flight| {
             let is_unsure = flight.ends > at && flight.end == FlightEnd::Down;
-            is_unsure.then_some(Flight {
-                end: FlightEnd::Arrives,
-                ..*flight
-            })
+            is_unsure.then_some(Flight { end: FlightEnd::Arrives, ..*flight })
         };
         for flights in [&mut index.informative, &mut index.routine] {
             flights.truncate(flights.until(at));
@@ -253,11 +237,7 @@ impl EventIndex {
         index.waiting.retain(|_, operation| operation.invoked <= at);
         for (operation, number) in begun.into_iter().zip(0..) {
             // The calls get numbers that no other call has, because their answers do not belong to this run.
-            let unanswered = ClientOperation {
-                returned: None,
-                outcome: CallOutcome::Unknown,
-                ..operation
-            };
+            let unanswered = ClientOperation { returned: None, outcome: CallOutcome::Unknown, ..operation };
             index.waiting.insert(CallNumber(u64::MAX - number), unanswered);
         }
         index.violations.retain(|(broken, _)| *broken <= at);
@@ -268,9 +248,7 @@ impl EventIndex {
     /// Lets the latest unanswered call of a client wait for its answer under this number, because the run continues that call.
     pub fn continue_call(&mut self, client: u16, call: CallNumber) {
         let of_client = self.waiting.iter().filter(|(_, operation)| operation.client == client);
-        let latest = of_client
-            .max_by_key(|(_, operation)| operation.invoked)
-            .map(|(number, _)| *number);
+        let latest = of_client.max_by_key(|(_, operation)| operation.invoked).map(|(number, _)| *number);
         if let Some(mut operation) = latest.and_then(|number| self.waiting.remove(&number)) {
             operation.outcome = CallOutcome::Waits;
             self.waiting.insert(call, operation);
@@ -306,10 +284,7 @@ impl EventIndex {
     pub fn clients(&self) -> BTreeSet<u16> {
         const LOOKED_AT_MAX: usize = 500;
         let recent = self.operations.iter().rev().take(LOOKED_AT_MAX);
-        recent
-            .chain(self.waiting.values().cloned())
-            .map(|operation| operation.client)
-            .collect()
+        recent.chain(self.waiting.values().cloned()).map(|operation| operation.client).collect()
     }
 
     /// Returns the stretches of a node that overlap the time between two instants.
@@ -320,10 +295,7 @@ impl EventIndex {
             let first = spans.partition_point(|span| span.until.is_some_and(|end| end < from));
             spans.range(first..).take_while(move |span| span.from <= until)
         });
-        inside.map(move |span| Span {
-            until: span.until.or(ending.map(|end| end.max(span.from))),
-            ..*span
-        })
+        inside.map(move |span| Span { until: span.until.or(ending.map(|end| end.max(span.from))), ..*span })
     }
 
     /// Returns the last client operations that were called up to an instant, oldest first.
@@ -346,9 +318,7 @@ impl EventIndex {
     pub fn is_quiet_since(&self, at: Instant) -> bool {
         self.informative.before(at) == self.informative.len()
             && self.operations.before(at) == self.operations.len()
-            && [&self.rare, &self.commits, &self.fine]
-                .iter()
-                .all(|marks| marks.before(at) == marks.len())
+            && [&self.rare, &self.commits, &self.fine].iter().all(|marks| marks.before(at) == marks.len())
     }
 
     /// Returns the messages that are in flight at an instant and will arrive.
@@ -365,27 +335,22 @@ impl EventIndex {
 
     /// Returns the node's role and term at an instant; `None` if it does not run.
     pub fn span_at(&self, node: NodeId, at: Instant) -> Option<Span> {
-        self.spans(node, at, at)
-            .find(|span| span.from <= at && span.until.is_none_or(|until| until > at))
+        self.spans(node, at, at).find(|span| span.from <= at && span.until.is_none_or(|until| until > at))
     }
 
     /// Returns when the node that wins an election at this instant began to ask for its pre-votes or votes.
     pub fn campaign_start(&self, node: NodeId, won: Instant) -> Instant {
-        [Role::Candidate, Role::PreCandidate]
-            .into_iter()
-            .fold(won, |from, role| {
-                let before = self.span_at(node, Instant(from.0.saturating_sub(1)));
-                before.filter(|span| span.role == role).map_or(from, |span| span.from)
-            })
+        [Role::Candidate, Role::PreCandidate].into_iter().fold(won, |from, role| {
+            let before = self.span_at(node, Instant(from.0.saturating_sub(1)));
+            before.filter(|span| span.role == role).map_or(from, |span| span.from)
+        })
     }
 
     /// Returns the leader at an instant, with its term. If there are two leaders, it is the one of the higher term.
     pub fn leader(&self, at: Instant) -> Option<(Term, NodeId)> {
         let led = self.members().iter().flat_map(|&node| {
             let leads = |span: &Span| span.role == Role::Leader && span.until.is_none_or(|until| until > at);
-            self.spans(node, at, at)
-                .filter(leads)
-                .map(move |span| (span.term, node))
+            self.spans(node, at, at).filter(leads).map(move |span| (span.term, node))
         });
         led.max()
     }
@@ -411,18 +376,9 @@ impl EventIndex {
 
     fn add_reported(&mut self, at: Instant, node: NodeId, reported: &NodeEvent) {
         match reported {
-            NodeEvent::Sent {
-                message,
-                to,
-                summary,
-                fate,
-            } => self.add_message(at, *message, *to, *summary, *fate),
+            NodeEvent::Sent { message, to, summary, fate } => self.add_message(at, *message, *to, *summary, *fate),
             NodeEvent::Received { message } => self.end_message(*message, at, FlightEnd::Arrives),
-            NodeEvent::Dropped {
-                message: Some(message),
-                why,
-                ..
-            } => {
+            NodeEvent::Dropped { message: Some(message), why, .. } => {
                 let end = match why {
                     DropReason::Cut => FlightEnd::Cut,
                     _ => FlightEnd::Lost,
@@ -455,38 +411,19 @@ impl EventIndex {
     }
 
     fn add_message(&mut self, sent: Instant, id: MessageId, to: NodeId, summary: MessageSummary, fate: Fate) {
-        let usual_us = self
-            .informative
-            .last()
-            .map_or(FLIGHT_US_DEFAULT, |last| last.ends.since(last.sent).0);
+        let usual_us = self.informative.last().map_or(FLIGHT_US_DEFAULT, |last| last.ends.since(last.sent).0);
         let nominal = Instant(sent.0.saturating_add(usual_us));
         let (ends, again, end) = match fate {
             Fate::Arrives { at_us, again_at_us } => {
-                let end = if self.runs(to) {
-                    FlightEnd::Arrives
-                } else {
-                    FlightEnd::Down
-                };
+                let end = if self.runs(to) { FlightEnd::Arrives } else { FlightEnd::Down };
                 (Instant(at_us), again_at_us.map(Instant), end)
             }
             Fate::Lost => (nominal, None, FlightEnd::Lost),
             Fate::Cut => (nominal, None, FlightEnd::Cut),
         };
-        let flight = Flight {
-            id,
-            to,
-            sent,
-            ends,
-            again,
-            end,
-            summary,
-        };
+        let flight = Flight { id, to, sent, ends, again, end, summary };
         self.longest_us = self.longest_us.max(again.unwrap_or(ends).since(sent).0);
-        let list = if self.news.is_routine(&flight) {
-            &mut self.routine
-        } else {
-            &mut self.informative
-        };
+        let list = if self.news.is_routine(&flight) { &mut self.routine } else { &mut self.informative };
         list.insert(flight);
     }
 
@@ -520,10 +457,7 @@ impl EventIndex {
     }
 
     fn set_role(&mut self, node: NodeId, at: Instant, role: Role, term: Term) {
-        let non_voter = self
-            .lanes
-            .membership(node, Instant::NEVER)
-            .and_then(|known| known.non_voter(role));
+        let non_voter = self.lanes.membership(node, Instant::NEVER).and_then(|known| known.non_voter(role));
         let spans = self.spans.entry(node).or_default();
         match spans.back_mut() {
             Some(last) if last.until.is_none() && (last.role, last.term, last.non_voter) == (role, term, non_voter) => {
@@ -532,13 +466,7 @@ impl EventIndex {
             Some(last) if last.until.is_none() => last.until = Some(at.max(last.from)),
             _ => {}
         }
-        spans.push_back(Span {
-            from: at,
-            until: None,
-            role,
-            term,
-            non_voter,
-        });
+        spans.push_back(Span { from: at, until: None, role, term, non_voter });
     }
 
     fn end_node(&mut self, at: Instant, node: NodeId, kind: MarkKind) {
@@ -557,11 +485,7 @@ impl EventIndex {
 
     fn end_operation(&mut self, at: Instant, call: CallNumber, outcome: CallOutcome) {
         if let Some(operation) = self.waiting.remove(&call) {
-            self.operations.insert(ClientOperation {
-                returned: Some(at),
-                outcome,
-                ..operation
-            });
+            self.operations.insert(ClientOperation { returned: Some(at), outcome, ..operation });
         }
     }
 

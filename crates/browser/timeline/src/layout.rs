@@ -74,11 +74,7 @@ impl Layout {
     /// Creates rows that fill this height, in pixels. Client operations get what they need first, and the lanes share the rest.
     /// A height of 0 is unknown, and gives the usual rows.
     pub fn filling(members: &[NodeId], height_px: f64) -> Layout {
-        let more_px = if height_px > 0.0 {
-            height_px - Layout::new(members).height
-        } else {
-            0.0
-        };
+        let more_px = if height_px > 0.0 { height_px - Layout::new(members).height } else { 0.0 };
         let more_rows = ((more_px / CLIENT_ROW) as usize).min(CLIENT_ROWS_MAX - 1);
         let more_lane = (more_px - more_rows as f64 * CLIENT_ROW) / members.len().max(1) as f64;
         Layout::with_lanes(members, (LANE + more_lane).clamp(LANE_MIN, LANE_MAX), 1 + more_rows)

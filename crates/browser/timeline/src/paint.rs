@@ -50,22 +50,14 @@ pub fn paint(
     shapes.clear();
     let layout = scene.layout(event_index.members());
     let cone = scene.cone(event_index);
-    let mut painter = Painter {
-        cone,
-        shapes,
-        ..Painter::new(surface, palette, event_index, scene, layout, &axis, (width, now))
-    };
+    let mut painter =
+        Painter { cone, shapes, ..Painter::new(surface, palette, event_index, scene, layout, &axis, (width, now)) };
     let brush = painter.overview();
     painter.axis_lines();
     painter.names();
     painter.likelihood_names();
     let height = painter.layout.height;
-    painter.surface.clip(Some([
-        painter.left,
-        0.0,
-        (width - painter.left - RIGHT).max(0.0),
-        height,
-    ]));
+    painter.surface.clip(Some([painter.left, 0.0, (width - painter.left - RIGHT).max(0.0), height]));
     painter.likelihood();
     painter.terms();
     let left_out = painter.clients();
@@ -124,17 +116,10 @@ pub fn paint_beside(
     let layout = Layout::beside(event_index.members(), top);
     let mut painter = Painter::new(surface, palette, event_index, scene, layout, &axis, (width, now));
     let height = painter.layout.height;
-    painter
-        .surface
-        .rectangle(Pen::new(&palette.accent).faded(0.08), [0.0, top, width, 18.0]);
+    painter.surface.rectangle(Pen::new(&palette.accent).faded(0.08), [0.0, top, width, 18.0]);
     painter.text_within(Pen::new(&palette.ink), title, 10.0, top + 13.0, width - 20.0);
     painter.node_names();
-    painter.surface.clip(Some([
-        painter.left,
-        top,
-        (width - painter.left - RIGHT).max(0.0),
-        height - top,
-    ]));
+    painter.surface.clip(Some([painter.left, top, (width - painter.left - RIGHT).max(0.0), height - top]));
     painter.terms();
     painter.lanes();
     painter.messages();
@@ -143,9 +128,7 @@ pub fn paint_beside(
     painter.labels();
     if let Some(playhead) = painter.drawn_playhead() {
         let x = painter.x(playhead).round();
-        painter
-            .surface
-            .rectangle(Pen::new(&palette.accent), [x, top + 18.0, 1.5, height - top - 18.0]);
+        painter.surface.rectangle(Pen::new(&palette.accent), [x, top + 18.0, 1.5, height - top - 18.0]);
     }
     painter.surface.clip(None);
     scene.axis = Some(axis);
@@ -261,17 +244,14 @@ impl<'a, S: Surface> Painter<'a, S> {
                 MarkKind::Crashed | MarkKind::Lost => &palette.warn,
                 _ => &palette.ink,
             };
-            self.surface
-                .rectangle(Pen::new(colour).faded(0.7), [at, bottom, 1.0, 3.0]);
+            self.surface.rectangle(Pen::new(colour).faded(0.7), [at, bottom, 1.0, 3.0]);
         }
         for (at, _) in &self.event_index.violations {
-            self.surface
-                .rectangle(Pen::new(&palette.bad), [x(*at) - 1.0, top + 1.0, 2.5, height - 3.0]);
+            self.surface.rectangle(Pen::new(&palette.bad), [x(*at) - 1.0, top + 1.0, 2.5, height - 3.0]);
         }
         let (start, end) = (x(self.from), x(self.until).max(x(self.from) + 3.0));
         let pen = Pen::new(&palette.ink);
-        self.surface
-            .rectangle(pen.faded(0.08), [start, top, end - start, height]);
+        self.surface.rectangle(pen.faded(0.08), [start, top, end - start, height]);
         let edges = [
             [start, top, start, top + height],
             [end, top, end, top + height],
@@ -280,8 +260,7 @@ impl<'a, S: Surface> Painter<'a, S> {
         ];
         self.surface.lines(pen.faded(0.45), &edges);
         if let Some(playhead) = self.drawn_playhead() {
-            self.surface
-                .rectangle(Pen::new(&palette.accent), [x(playhead) - 0.75, top, 1.5, height]);
+            self.surface.rectangle(Pen::new(&palette.accent), [x(playhead) - 0.75, top, 1.5, height]);
         }
         [start, end]
     }
@@ -305,13 +284,11 @@ impl<'a, S: Surface> Painter<'a, S> {
         let flag = self.flag().map(|(_, left, width)| (left - 10.0, left + width + 4.0));
         for tick in self.axis.ticks(86.0) {
             let x = self.left + tick.x;
-            self.surface
-                .rectangle(Pen::new(&palette.line), [x.round(), top - 4.0, 1.0, bottom - top]);
+            self.surface.rectangle(Pen::new(&palette.line), [x.round(), top - 4.0, 1.0, bottom - top]);
             let width = tick.label.len() as f64 * BAR_LETTER_PX;
             let is_covered = flag.is_some_and(|(left, right)| x + width / 2.0 > left && x - width / 2.0 < right);
             if x - width / 2.0 > self.left - 30.0 && !is_covered {
-                self.surface
-                    .text(Pen::new(&palette.faint), &tick.label, x - width / 2.0, top - 8.0);
+                self.surface.text(Pen::new(&palette.faint), &tick.label, x - width / 2.0, top - 8.0);
             }
         }
     }
@@ -320,10 +297,7 @@ impl<'a, S: Surface> Painter<'a, S> {
     fn terms(&mut self) {
         let mut reigns: Vec<(NodeId, Span)> = Vec::new();
         for &node in self.layout.members() {
-            let led = self
-                .event_index
-                .spans(node, self.from, self.until)
-                .filter(|span| span.role == Role::Leader);
+            let led = self.event_index.spans(node, self.from, self.until).filter(|span| span.role == Role::Leader);
             reigns.extend(led.map(|span| (node, span)));
         }
         reigns.sort_by_key(|(_, span)| span.from);
@@ -334,9 +308,7 @@ impl<'a, S: Surface> Painter<'a, S> {
             self.gap(free_from, span.from);
             free_from = free_from.max(until);
             // A leader that does not know of its newer successor is drawn below it.
-            let newer = reigns
-                .get(position + 1)
-                .map_or(until, |(_, newer)| newer.from.min(until));
+            let newer = reigns.get(position + 1).map_or(until, |(_, newer)| newer.from.min(until));
             let (a, b) = (self.x(span.from), self.x(newer));
             if b > drawn_to + 0.5 {
                 drawn_to = b;
@@ -434,16 +406,11 @@ impl<'a, S: Surface> Painter<'a, S> {
         let left = past.map(|past| [self.left, y, self.x(past).max(self.left), y]);
         let right = future.map(|future| [self.x(future), y, self.width - RIGHT, y]);
         let lines: Vec<Line> = left.into_iter().chain(right).collect();
-        self.surface
-            .lines(Pen::new(&self.palette.ink).wide(1.2).faded(0.6), &lines);
+        self.surface.lines(Pen::new(&self.palette.ink).wide(1.2).faded(0.6), &lines);
     }
 
     fn down(&mut self, node: NodeId, y: f64, spans: &[Span]) {
-        let up = |at: Instant| {
-            spans
-                .iter()
-                .any(|span| span.from <= at && span.until.is_none_or(|until| until > at))
-        };
+        let up = |at: Instant| spans.iter().any(|span| span.from <= at && span.until.is_none_or(|until| until > at));
         let mut lines: Vec<Line> = Vec::new();
         let mut free_from = self.from.max(self.event_index.first_of(node));
         for span in spans {
@@ -496,10 +463,7 @@ impl<'a, S: Surface> Painter<'a, S> {
                 self.ring(mark);
                 if let MarkKind::Committed { .. } = mark.kind {
                     let acknowledged = causes::quorum(self.event_index, mark);
-                    let lines: Vec<Line> = acknowledged
-                        .iter()
-                        .map(|flight| self.ends(flight, flight.ends))
-                        .collect();
+                    let lines: Vec<Line> = acknowledged.iter().map(|flight| self.ends(flight, flight.ends)).collect();
                     self.surface.lines(Pen::new(&self.palette.ok).wide(2.6), &lines);
                 }
             }
@@ -511,8 +475,7 @@ impl<'a, S: Surface> Painter<'a, S> {
             Subject::Entry(index, _) => self.life(*index),
             Subject::Operation(_) | Subject::Fault(_) | Subject::Faults(_) | Subject::Violation(..) => {
                 let x = self.x(chosen.at());
-                self.surface
-                    .lines(pen, &[[x, self.layout.axis, x, self.layout.height - 4.0]]);
+                self.surface.lines(pen, &[[x, self.layout.axis, x, self.layout.height - 4.0]]);
             }
         }
     }

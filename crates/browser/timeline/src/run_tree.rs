@@ -35,11 +35,7 @@ impl RunTree {
 
     /// Returns the first and the last instant of the axis. If the shown run is the only one, they are its own.
     pub(crate) fn span(&self, event_index: &EventIndex) -> (Instant, Instant) {
-        if self.has_others() {
-            self.ends
-        } else {
-            (event_index.first(), event_index.last())
-        }
+        if self.has_others() { self.ends } else { (event_index.first(), event_index.last()) }
     }
 
     fn row_px(&self) -> f64 {

@@ -202,18 +202,12 @@ impl Scene {
     /// Returns the instant at a position of the last picture.
     pub fn at(&self, x: f64) -> Instant {
         let x = x - self.left_px;
-        self.axis
-            .as_ref()
-            .map_or_else(|| self.viewport.at(x), |axis| axis.at(x))
+        self.axis.as_ref().map_or_else(|| self.viewport.at(x), |axis| axis.at(x))
     }
 
     /// Returns the position of an instant in the last picture.
     pub fn x(&self, at: Instant) -> f64 {
-        self.left_px
-            + self
-                .axis
-                .as_ref()
-                .map_or_else(|| self.viewport.x(at), |axis| axis.x(at))
+        self.left_px + self.axis.as_ref().map_or_else(|| self.viewport.x(at), |axis| axis.x(at))
     }
 
     /// Returns the thing at a position.
@@ -237,20 +231,18 @@ impl Scene {
         {
             return Hit::Node(node);
         }
-        let near = self
-            .shapes
-            .iter()
-            .map(|(outline, subject)| match (outline.distance(x, y), subject) {
-                // Arrows begin and end on marks. An arrow can be hit elsewhere, a mark cannot.
-                (distance, Subject::Mark(_)) if distance <= AREA_PX + 1.0 => (distance - AREA_PX - 1.0, subject),
-                (distance, _) => (distance, subject),
-            });
+        let near = self.shapes.iter().map(|(outline, subject)| match (outline.distance(x, y), subject) {
+            // Arrows begin and end on marks. An arrow can be hit elsewhere, a mark cannot.
+            (distance, Subject::Mark(_)) if distance <= AREA_PX + 1.0 => (distance - AREA_PX - 1.0, subject),
+            (distance, _) => (distance, subject),
+        });
         let found =
-            near.filter(|(distance, _)| *distance <= REACH_PX)
-                .fold(None, |best: Option<(f64, &Subject)>, found| match best {
+            near.filter(|(distance, _)| *distance <= REACH_PX).fold(None, |best: Option<(f64, &Subject)>, found| {
+                match best {
                     Some(best) if best.0 < found.0 => Some(best),
                     _ => Some(found),
-                });
+                }
+            });
         match found {
             Some((_, subject)) => Hit::Subject(subject.clone()),
             None => Hit::Time(self.at(x)),
@@ -267,11 +259,9 @@ impl Scene {
     /// Returns the causes and effects of the thing under the pointer, or of the selection.
     pub fn cone(&self, event_index: &EventIndex) -> Option<Cone> {
         match self.hovered.as_ref().or(self.chosen.as_ref())? {
-            Subject::Flight(flight) => Some(Cone::of(
-                event_index,
-                (flight.id.from, flight.sent),
-                (flight.to, flight.ends),
-            )),
+            Subject::Flight(flight) => {
+                Some(Cone::of(event_index, (flight.id.from, flight.sent), (flight.to, flight.ends)))
+            }
             Subject::Mark(mark) => Some(Cone::of(event_index, (mark.node, mark.at), (mark.node, mark.at))),
             _ => None,
         }
@@ -303,11 +293,8 @@ impl Scene {
     pub fn jump(&self, event_index: &EventIndex, jump: Jump, from: Instant, later: bool) -> Option<Subject> {
         if jump == Jump::Violation {
             let all = event_index.violations.iter();
-            let found = if later {
-                all.clone().find(|(at, _)| *at > from)
-            } else {
-                all.rev().find(|(at, _)| *at < from)
-            };
+            let found =
+                if later { all.clone().find(|(at, _)| *at > from) } else { all.rev().find(|(at, _)| *at < from) };
             return found.map(|(at, text)| Subject::Violation(*at, text.clone()));
         }
         if let Jump::Message | Jump::Snapshot = jump {
@@ -332,11 +319,7 @@ impl Scene {
             };
             fits && self.shows(mark)
         };
-        let list = if jump == Jump::Commit {
-            &event_index.commits
-        } else {
-            &event_index.rare
-        };
+        let list = if jump == Jump::Commit { &event_index.commits } else { &event_index.rare };
         let found = if later {
             list.from(list.until(from)).find(wanted)
         } else {
@@ -362,24 +345,14 @@ impl Scene {
             });
             let first = after.map_or(0, |after| event_index.informative.until(after));
             let flight = event_index.informative.from(first).map(Subject::Flight).find(has);
-            let all = event_index
-                .operations
-                .iter()
-                .chain(event_index.waiting.values().cloned());
+            let all = event_index.operations.iter().chain(event_index.waiting.values().cloned());
             let operations = all.filter(|operation| follows(operation.invoked));
             let operation = operations.map(Subject::Operation).find(has);
             let faults = event_index.faults.iter().filter(|fault| follows(fault.from));
             let fault = faults.map(|fault| Subject::Fault(fault.clone())).find(has);
             let violations = event_index.violations.iter().filter(|(at, _)| follows(*at));
-            let violation = violations
-                .map(|(at, text)| Subject::Violation(*at, text.clone()))
-                .find(has);
-            marks
-                .chain(flight)
-                .chain(operation)
-                .chain(fault)
-                .chain(violation)
-                .min_by_key(Subject::at)
+            let violation = violations.map(|(at, text)| Subject::Violation(*at, text.clone())).find(has);
+            marks.chain(flight).chain(operation).chain(fault).chain(violation).min_by_key(Subject::at)
         };
         first_of(Some(from)).or_else(|| first_of(None))
     }
@@ -403,22 +376,11 @@ impl Scene {
             let inside = list.range(list.before(from)..list.until(until));
             inside.filter(|mark| wanted(&mark.kind)).count()
         };
-        let commits = event_index
-            .commits
-            .until(until)
-            .saturating_sub(event_index.commits.before(from));
+        let commits = event_index.commits.until(until).saturating_sub(event_index.commits.before(from));
         let elections = count(&event_index.rare, |kind| matches!(kind, MarkKind::Elected { .. }));
         let crashes = count(&event_index.rare, |kind| matches!(kind, MarkKind::Crashed));
-        let violations = event_index
-            .violations
-            .iter()
-            .filter(|(at, _)| (from..=until).contains(at))
-            .count();
-        let violated = if violations > 0 {
-            format!(", {violations} violated guarantees")
-        } else {
-            String::new()
-        };
+        let violations = event_index.violations.iter().filter(|(at, _)| (from..=until).contains(at)).count();
+        let violated = if violations > 0 { format!(", {violations} violated guarantees") } else { String::new() };
         format!(
             "{}{when}: {leader}; in view: {commits} commits, {elections} elections, {crashes} crashes{violated}",
             seconds(at)

@@ -61,9 +61,8 @@ impl Subject {
             Subject::Flight(flight) => {
                 let took = flight.ends.since(flight.sent);
                 let sent = seconds(flight.sent);
-                let again = flight
-                    .again
-                    .map_or_default(|again| format!(", and once more after {}", again.since(flight.sent)));
+                let again =
+                    flight.again.map_or_default(|again| format!(", and once more after {}", again.since(flight.sent)));
                 match flight.end {
                     FlightEnd::Arrives => format!("sent at {sent}, arrives after {took}{again}"),
                     FlightEnd::Lost => format!("sent at {sent}, lost on the way"),
@@ -86,10 +85,7 @@ impl Subject {
         Some(match self {
             Subject::Flight(flight) => format!("{} ({})", meaning(&flight.summary), flight.summary.source()),
             Subject::Mark(mark) => explained(mark.kind).to_owned(),
-            Subject::Span(_, span) => span
-                .non_voter
-                .map_or(role_meaning(span.role), non_voter_meaning)
-                .to_owned(),
+            Subject::Span(_, span) => span.non_voter.map_or(role_meaning(span.role), non_voter_meaning).to_owned(),
             _ => return None,
         })
     }
@@ -103,9 +99,7 @@ impl Subject {
             Subject::Operation(_) => "From the call to the answer; the tick is the commit (Raft §8)".to_owned(),
             Subject::Flight(_) | Subject::Mark(_) | Subject::Span(..) | Subject::Fault(_) => return None,
             Subject::Faults(faults) => {
-                let each = faults
-                    .iter()
-                    .map(|fault| format!("{}, {}", fault.text, stretch(fault.from, fault.until)));
+                let each = faults.iter().map(|fault| format!("{}, {}", fault.text, stretch(fault.from, fault.until)));
                 each.collect::<Vec<String>>().join("; ")
             }
             Subject::Violation(..) => {
@@ -149,11 +143,7 @@ fn happened(kind: MarkKind) -> String {
         MarkKind::Appended { first, last } => format!("appended entries {first} to {last}"),
         MarkKind::Synced { bytes } => format!("flushed {bytes} bytes"),
         MarkKind::Truncated { from } => format!("removed the entries from {from} on"),
-        MarkKind::Configured {
-            index,
-            step,
-            voters: (old, new),
-        } => match step {
+        MarkKind::Configured { index, step, voters: (old, new) } => match step {
             ChangeStep::Plan => {
                 format!("has the plan for a configuration in entry {index}: from {old} to {new} voters")
             }
@@ -169,11 +159,9 @@ fn happened(kind: MarkKind) -> String {
         MarkKind::Transfers { to, reason } => format!("transfers its leadership to {to}: {reason}"),
         MarkKind::TransferFailed(refusal) => format!("did not transfer its leadership: {refusal}"),
         MarkKind::Stretched { tenths: ..=10 } => "uses the configured election timeouts again".to_owned(),
-        MarkKind::Stretched { tenths } => format!(
-            "stretches its election timeouts by the factor {}.{}",
-            tenths / 10,
-            tenths % 10
-        ),
+        MarkKind::Stretched { tenths } => {
+            format!("stretches its election timeouts by the factor {}.{}", tenths / 10, tenths % 10)
+        }
         MarkKind::Rejoined => "has caught up after the loss of its disk".to_owned(),
     }
 }

@@ -89,12 +89,7 @@ pub struct Pen<'a> {
 impl<'a> Pen<'a> {
     /// Creates an opaque pen for thin lines.
     pub fn new(colour: &'a str) -> Pen<'a> {
-        Pen {
-            colour,
-            alpha: 1.0,
-            width: 1.2,
-            dashed: false,
-        }
+        Pen { colour, alpha: 1.0, width: 1.2, dashed: false }
     }
 
     /// Returns the same pen with this opacity.

@@ -16,12 +16,7 @@ pub struct Svg {
 impl Svg {
     /// Creates an empty picture of this size, in pixels. It has no background until one is drawn.
     pub fn new(width: f64, height: f64) -> Svg {
-        Svg {
-            body: String::new(),
-            size: (width, height),
-            clips: 0,
-            clipped: false,
-        }
+        Svg { body: String::new(), size: (width, height), clips: 0, clipped: false }
     }
 
     /// Returns the complete SVG.

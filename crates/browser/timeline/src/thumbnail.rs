@@ -42,12 +42,7 @@ pub fn thumbnail(event_index: &EventIndex, from: Instant, until: Instant) -> Vec
     let flights = event_index.informative.range(sent).step_by(stride);
     for flight in flights.filter(|flight| flight.end == FlightEnd::Arrives && flight.ends <= until) {
         let end = format!("L{:.1} {:.1}", x(flight.ends), y(flight.to));
-        draw(
-            2,
-            coloured("sent", flight.summary.term()),
-            (x(flight.sent), y(flight.id.from)),
-            &end,
-        );
+        draw(2, coloured("sent", flight.summary.term()), (x(flight.sent), y(flight.id.from)), &end);
     }
     let marks = event_index.rare.iter().chain(event_index.commits.iter());
     for mark in marks.filter(|mark| (from..=until).contains(&mark.at)) {
@@ -59,15 +54,7 @@ pub fn thumbnail(event_index: &EventIndex, from: Instant, until: Instant) -> Vec
         }
     }
     if let Some((at, _)) = event_index.violations.first() {
-        draw(
-            6,
-            "violated".to_owned(),
-            (x(*at), MARGIN / 2.0),
-            &format!("v{}", HEIGHT - MARGIN),
-        );
+        draw(6, "violated".to_owned(), (x(*at), MARGIN / 2.0), &format!("v{}", HEIGHT - MARGIN));
     }
-    paths
-        .into_iter()
-        .map(|((_, class), path)| Stroke { class, path })
-        .collect()
+    paths.into_iter().map(|((_, class), path)| Stroke { class, path }).collect()
 }

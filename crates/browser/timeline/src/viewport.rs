@@ -37,13 +37,7 @@ pub struct Tick {
 impl Viewport {
     /// Shows one second and follows the present.
     pub fn new() -> Viewport {
-        Viewport {
-            start_us: 0.0,
-            span_us: 1_000_000.0,
-            width_px: 1.0,
-            follows: true,
-            kept: None,
-        }
+        Viewport { start_us: 0.0, span_us: 1_000_000.0, width_px: 1.0, follows: true, kept: None }
     }
 
     /// Reports whether it follows the present.
@@ -95,9 +89,7 @@ impl Viewport {
     pub fn come(&mut self, now: Instant) {
         if self.follows {
             self.start_us = now.0 as f64 - self.span_us * (1.0 - AHEAD);
-            let latest_us = self
-                .kept
-                .map_or(f64::MAX, |kept| kept.0 as f64 - self.span_us * BEFORE_KEPT);
+            let latest_us = self.kept.map_or(f64::MAX, |kept| kept.0 as f64 - self.span_us * BEFORE_KEPT);
             if self.start_us > latest_us {
                 (self.start_us, self.follows) = (latest_us, false);
             }
@@ -203,10 +195,7 @@ impl Viewport {
         (first..=last)
             .map(|number| {
                 let us = number as f64 * step_us;
-                Tick {
-                    x: (us - self.start_us) / self.us_per_px(),
-                    label: format!("{:.decimals$}", us / 1e6),
-                }
+                Tick { x: (us - self.start_us) / self.us_per_px(), label: format!("{:.decimals$}", us / 1e6) }
             })
             .collect()
     }
@@ -234,10 +223,7 @@ fn round_step(least_us: f64) -> f64 {
     while power * 10.0 < least_us {
         power *= 10.0;
     }
-    let step = [1.0, 2.0, 5.0]
-        .into_iter()
-        .map(|digit| digit * power)
-        .find(|&step| step >= least_us);
+    let step = [1.0, 2.0, 5.0].into_iter().map(|digit| digit * power).find(|&step| step >= least_us);
     step.unwrap_or(power * 10.0)
 }
 

@@ -33,20 +33,12 @@ fn id(from: NodeId, number: u64) -> MessageId {
 }
 
 fn sent(at: Instant, message: MessageId, to: NodeId, summary: MessageSummary, fate: Fate) -> RunEvent {
-    let event = NodeEvent::Sent {
-        message,
-        to,
-        summary,
-        fate,
-    };
+    let event = NodeEvent::Sent { message, to, summary, fate };
     reported_event(at, message.from, event)
 }
 
 fn arrives(at: Instant) -> Fate {
-    Fate::Arrives {
-        at_us: at.0,
-        again_at_us: None,
-    }
+    Fate::Arrives { at_us: at.0, again_at_us: None }
 }
 
 fn append(index: u64) -> MessageSummary {
@@ -59,10 +51,7 @@ fn append(index: u64) -> MessageSummary {
 }
 
 fn matched(index: u64) -> MessageSummary {
-    MessageSummary::Matched {
-        term: Term(1),
-        match_index: LogIndex(index),
-    }
+    MessageSummary::Matched { term: Term(1), match_index: LogIndex(index) }
 }
 
 fn started(at: Instant, node: NodeId) -> RunEvent {
@@ -94,55 +83,24 @@ fn run() -> EventIndex {
         started(ms(1), TWO),
         started(ms(1), THREE),
         raft(90, ONE, Event::BecameCandidate { term: Term(1) }),
-        raft(
-            100,
-            ONE,
-            Event::BecameLeader {
-                term: Term(1),
-                votes: vec![ONE, TWO],
-            },
-        ),
+        raft(100, ONE, Event::BecameLeader { term: Term(1), votes: vec![ONE, TWO] }),
         sent(ms(200), id(ONE, 1), TWO, append(1), arrives(ms(210))),
         sent(ms(200), id(ONE, 2), THREE, append(1), Fate::Lost),
         reported_event(ms(210), TWO, NodeEvent::Received { message: id(ONE, 1) }),
         sent(ms(212), id(TWO, 1), ONE, matched(1), arrives(ms(222))),
         reported_event(ms(222), ONE, NodeEvent::Received { message: id(TWO, 1) }),
-        raft(
-            222,
-            ONE,
-            Event::CommitAdvanced {
-                from: LogIndex(0),
-                to: LogIndex(1),
-                copies: vec![ONE, TWO],
-            },
-        ),
+        raft(222, ONE, Event::CommitAdvanced { from: LogIndex(0), to: LogIndex(1), copies: vec![ONE, TWO] }),
         RunEvent {
             at: ms(195),
-            what: RunEventKind::Invoked {
-                client: 1,
-                call: CallNumber(1),
-                operation: "push 1 42".parse().unwrap(),
-            },
+            what: RunEventKind::Invoked { client: 1, call: CallNumber(1), operation: "push 1 42".parse().unwrap() },
         },
         RunEvent {
             at: ms(225),
-            what: RunEventKind::Returned {
-                client: 1,
-                call: CallNumber(1),
-                result: Ok(Answer::Pushed),
-            },
+            what: RunEventKind::Returned { client: 1, call: CallNumber(1), result: Ok(Answer::Pushed) },
         },
         sent(ms(395), id(ONE, 3), THREE, append(2), arrives(ms(405))),
-        RunEvent {
-            at: ms(400),
-            what: RunEventKind::Crashed { node: THREE },
-        },
-        RunEvent {
-            at: ms(410),
-            what: RunEventKind::Violated {
-                text: "Election Safety violated <twice>".into(),
-            },
-        },
+        RunEvent { at: ms(400), what: RunEventKind::Crashed { node: THREE } },
+        RunEvent { at: ms(410), what: RunEventKind::Violated { text: "Election Safety violated <twice>".into() } },
     ] {
         event_index.add_event(&event);
     }
@@ -187,14 +145,7 @@ impl Surface for Sheet {
 
 fn drawn(event_index: &EventIndex, scene: &mut Scene) -> Sheet {
     let mut sheet = Sheet::default();
-    paint(
-        &mut sheet,
-        &Palette::default(),
-        event_index,
-        scene,
-        WIDTH,
-        event_index.last(),
-    );
+    paint(&mut sheet, &Palette::default(), event_index, scene, WIDTH, event_index.last());
     sheet
 }
 
@@ -210,10 +161,7 @@ fn every_event_is_described() {
     }
     let mut scene = scene(&event_index);
     let sheet = drawn(&event_index, &mut scene);
-    assert!(
-        sheet.colours.contains(&Palette::default().bad),
-        "the violated guarantee"
-    );
+    assert!(sheet.colours.contains(&Palette::default().bad), "the violated guarantee");
     let spoken = scene.spoken(&event_index, ms(500));
     assert_eq!(
         spoken,
@@ -267,25 +215,10 @@ fn a_smaller_run_is_drawn_below_a_larger_one() {
     scene.beside_px = timeline::Layout::beside_px(other.members());
     let (mut svg, palette) = (timeline::Svg::new(WIDTH, 600.0), Palette::default());
     paint(&mut svg, &palette, &event_index, &mut scene, WIDTH, event_index.last());
-    timeline::paint_beside(
-        &mut svg,
-        &palette,
-        &other,
-        &mut scene,
-        (WIDTH, event_index.last()),
-        "beside it",
-    );
+    timeline::paint_beside(&mut svg, &palette, &other, &mut scene, (WIDTH, event_index.last()), "beside it");
     let svg = svg.finish();
     let title = svg.lines().find(|line| line.contains(">beside it<")).unwrap();
-    let y: f64 = title
-        .split("y=\"")
-        .nth(1)
-        .unwrap()
-        .split('"')
-        .next()
-        .unwrap()
-        .parse()
-        .unwrap();
+    let y: f64 = title.split("y=\"").nth(1).unwrap().split('"').next().unwrap().parse().unwrap();
     assert!(y > timeline::Layout::compared(event_index.members()).height, "{title}");
 }
 
@@ -310,19 +243,11 @@ fn the_pointer_finds_what_is_painted() {
 #[test]
 fn a_mark_wins_over_the_arrow_that_begins_on_it() {
     let mut event_index = run();
-    event_index.add_event(&reported_event(
-        ms(450),
-        TWO,
-        NodeEvent::Raft(Event::BecameCandidate { term: Term(2) }),
-    ));
+    event_index.add_event(&reported_event(ms(450), TWO, NodeEvent::Raft(Event::BecameCandidate { term: Term(2) })));
     event_index.add_event(&sent(ms(450), id(TWO, 9), ONE, append(2), arrives(ms(460))));
     let mut scene = scene(&event_index);
     drawn(&event_index, &mut scene);
-    let hit = scene.hit(
-        &event_index,
-        scene.x(ms(450)),
-        scene.layout(event_index.members()).lane(TWO),
-    );
+    let hit = scene.hit(&event_index, scene.x(ms(450)), scene.layout(event_index.members()).lane(TWO));
     assert!(matches!(hit, Hit::Subject(Subject::Mark(_))), "{hit:?}");
 }
 
@@ -330,11 +255,7 @@ fn a_mark_wins_over_the_arrow_that_begins_on_it() {
 fn jumps_go_to_the_next_of_a_kind() {
     let event_index = run();
     let scene = scene(&event_index);
-    let at = |jump, from: u64, later| {
-        scene
-            .jump(&event_index, jump, ms(from), later)
-            .map(|subject| subject.at())
-    };
+    let at = |jump, from: u64, later| scene.jump(&event_index, jump, ms(from), later).map(|subject| subject.at());
     assert_eq!(at(Jump::Election, 0, true), Some(ms(90)));
     assert_eq!(at(Jump::Election, 500, false), Some(ms(100)));
     assert_eq!(at(Jump::Commit, 0, true), Some(ms(222)));
@@ -361,10 +282,7 @@ fn a_commit_shows_its_quorum() {
     let Some(Subject::Mark(mark)) = scene(&event_index).jump(&event_index, Jump::Commit, Instant(0), true) else {
         panic!("there is a commit");
     };
-    let copies: Vec<MessageId> = quorum(&event_index, &mark)
-        .into_iter()
-        .map(|flight| flight.id)
-        .collect();
+    let copies: Vec<MessageId> = quorum(&event_index, &mark).into_iter().map(|flight| flight.id).collect();
     assert_eq!(copies, [id(TWO, 1)]);
     let life = timeline::life(&event_index, LogIndex(1));
     assert!(life.iter().any(|mark| matches!(mark.kind, MarkKind::Committed { .. })));
@@ -391,11 +309,7 @@ fn a_run_is_cut_at_an_instant() {
     assert!(event_index.flight(id(ONE, 3), ms(395)).is_none());
     assert_eq!(event_index.leader(ms(205)), Some((Term(1), ONE)));
     let later = run().until(ms(398));
-    assert_eq!(
-        later.flight(id(ONE, 3), ms(395)).unwrap().end,
-        FlightEnd::Arrives,
-        "no node has crashed yet"
-    );
+    assert_eq!(later.flight(id(ONE, 3), ms(395)).unwrap().end, FlightEnd::Arrives, "no node has crashed yet");
     assert!(later.is_up(THREE, ms(398)));
     assert!(!run().is_up(THREE, ms(401)));
 }
@@ -407,11 +321,7 @@ fn dropped_events_are_marked_as_dropped() {
     assert_eq!(event_index.kept_from(), ms(215));
     assert!(event_index.flight(id(ONE, 1), ms(200)).is_none());
     let sheet = drawn(&event_index, &mut scene(&event_index));
-    assert!(
-        sheet.texts.iter().any(|text| text.contains("older data was dropped")),
-        "{:?}",
-        sheet.texts
-    );
+    assert!(sheet.texts.iter().any(|text| text.contains("older data was dropped")), "{:?}", sheet.texts);
 }
 
 #[test]
@@ -420,14 +330,7 @@ fn the_picture_is_a_well_formed_svg() {
     let mut scene = scene(&event_index);
     scene.viewport.span(ms(390), ms(500), event_index.last());
     let mut svg = Svg::new(WIDTH, 400.0);
-    paint(
-        &mut svg,
-        &Palette::default(),
-        &event_index,
-        &mut scene,
-        WIDTH,
-        event_index.last(),
-    );
+    paint(&mut svg, &Palette::default(), &event_index, &mut scene, WIDTH, event_index.last());
     let text = svg.finish();
     assert!(text.contains("&lt;twice&gt;") && !text.contains("<twice>"));
     // Every element is closed, in the right order.
@@ -468,10 +371,7 @@ fn long(events: usize) -> EventIndex {
     for &node in &members {
         event_index.add_event(&started(Instant(0), node));
     }
-    let leads = Event::BecameLeader {
-        term: Term(1),
-        votes: members.clone(),
-    };
+    let leads = Event::BecameLeader { term: Term(1), votes: members.clone() };
     event_index.add_event(&reported_event(ms(1), ONE, NodeEvent::Raft(leads)));
     let mut number = 0;
     while event_index.len() < events {
@@ -526,10 +426,7 @@ fn a_million_events_are_no_more_to_draw_than_a_few_thousand() {
     for _ in 0..TIMES {
         drawn(&event_index, &mut scene);
     }
-    println!(
-        "{events} events in view: {:?} a picture, on no canvas",
-        started.elapsed() / TIMES
-    );
+    println!("{events} events in view: {:?} a picture, on no canvas", started.elapsed() / TIMES);
 }
 
 proptest! {
@@ -588,17 +485,10 @@ fn a_lane_begins_with_its_node_and_only_voters_form_a_quorum() {
         configuration: Box::new(Configuration::of_voters(&[ONE, four])),
         went_back: false,
     };
-    event_index.add_event(&reported_event(
-        ms(700),
-        four,
-        NodeEvent::Raft(Event::Membership(adopted)),
-    ));
+    event_index.add_event(&reported_event(ms(700), four, NodeEvent::Raft(Event::Membership(adopted))));
     assert_eq!((event_index.members().len(), event_index.first_of(four)), (4, ms(600)));
     assert_eq!(event_index.until(ms(599)).members(), [ONE, TWO, THREE]);
-    assert_eq!(
-        [650, 750].map(|at| event_index.span_at(four, ms(at)).unwrap().word()),
-        ["outside", "follower"]
-    );
+    assert_eq!([650, 750].map(|at| event_index.span_at(four, ms(at)).unwrap().word()), ["outside", "follower"]);
     let Some(Subject::Mark(commit)) = scene(&event_index).jump(&event_index, Jump::Commit, Instant(0), true) else {
         panic!("an entry is committed")
     };
@@ -645,18 +535,8 @@ fn a_time_without_a_leader_has_its_whole_length_in_every_view() {
         let mut scene = scene(&event_index);
         scene.viewport.span(ms(from), ms(until), Instant::NEVER);
         let mut picture = Svg::new(WIDTH, 400.0);
-        paint(
-            &mut picture,
-            &Palette::default(),
-            &event_index,
-            &mut scene,
-            WIDTH,
-            ms(1_000),
-        );
-        assert!(
-            picture.finish().contains("no leader for 226 ms"),
-            "from {from} to {until} ms"
-        );
+        paint(&mut picture, &Palette::default(), &event_index, &mut scene, WIDTH, ms(1_000));
+        assert!(picture.finish().contains("no leader for 226 ms"), "from {from} to {until} ms");
     }
     event_index.forget_before(ms(600));
     let rest = event_index.leaderless(ms(650), ms(1_000)).unwrap();
@@ -674,22 +554,11 @@ fn a_quorum_has_acknowledgements_of_any_age_and_those_that_a_person_delivered_ea
         sent(ms(200), id(TWO, 1), ONE, matched(1), arrives(ms(210))),
         sent(ms(5_000), late, ONE, matched(1), arrives(ms(5_010))),
         reported_event(ms(5_002), ONE, NodeEvent::Received { message: late }),
-        reported_event(
-            ms(5_002),
-            ONE,
-            NodeEvent::Raft(Event::CommitAdvanced { from, to, copies }),
-        ),
+        reported_event(ms(5_002), ONE, NodeEvent::Raft(Event::CommitAdvanced { from, to, copies })),
     ] {
         event_index.add_event(&event);
     }
-    let commit = timeline::Mark {
-        at: ms(5_002),
-        node: ONE,
-        kind: MarkKind::Committed { to },
-    };
-    let copies: Vec<MessageId> = quorum(&event_index, &commit)
-        .into_iter()
-        .map(|flight| flight.id)
-        .collect();
+    let commit = timeline::Mark { at: ms(5_002), node: ONE, kind: MarkKind::Committed { to } };
+    let copies: Vec<MessageId> = quorum(&event_index, &commit).into_iter().map(|flight| flight.id).collect();
     assert_eq!(copies, [id(TWO, 1), late]);
 }

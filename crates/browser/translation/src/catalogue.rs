@@ -71,19 +71,11 @@ fn entry(first: &str, second: &str) -> Result<Entry, &'static str> {
         return Err("a text needs more than placeholders");
     }
     let (ours, theirs) = (&english.names, &translated.names);
-    if ours
-        .iter()
-        .enumerate()
-        .any(|(position, name)| ours[..position].contains(name))
-    {
+    if ours.iter().enumerate().any(|(position, name)| ours[..position].contains(name)) {
         return Err("each placeholder needs a name of its own");
     }
     if ours.iter().any(|name| !theirs.contains(name)) || theirs.iter().any(|name| !ours.contains(name)) {
         return Err("the translation must have the same placeholders as this text");
     }
-    Ok(Entry {
-        english,
-        is_composed: composed.is_some(),
-        translated,
-    })
+    Ok(Entry { english, is_composed: composed.is_some(), translated })
 }

@@ -57,10 +57,7 @@ impl Link {
             Target::RaftLogs(base64) => (String::new(), ["raft-logs=", base64].concat()),
             Target::Frame(fields) => {
                 let keeps_run = fields.iter().all(|(name, _)| !matches!(*name, "learn" | "edit"));
-                (
-                    settings(own_query, fields),
-                    if keeps_run { own_fragment } else { "" }.to_owned(),
-                )
+                (settings(own_query, fields), if keeps_run { own_fragment } else { "" }.to_owned())
             }
             Target::WholePage => (settings(own_query, &[]), own_fragment.to_owned()),
         };

@@ -43,13 +43,7 @@ struct Reading {
 
 impl Reading {
     fn unchanged(text: &str, unknown_letters: usize) -> Reading {
-        Reading {
-            text: text.to_owned(),
-            cost: Cost {
-                unknown_letters,
-                ..Cost::default()
-            },
-        }
+        Reading { text: text.to_owned(), cost: Cost { unknown_letters, ..Cost::default() } }
     }
 }
 
@@ -59,13 +53,7 @@ pub(crate) fn translate(catalogue: &Catalogue, text: &str) -> (String, bool) {
     if text.len() > BYTES_MAX {
         return in_halves().unwrap_or_else(|| (text.to_owned(), letters(text) == 0));
     }
-    let occurs = |entry: &&Entry| {
-        entry
-            .english
-            .literals
-            .iter()
-            .all(|literal| text.contains(literal.as_str()))
-    };
+    let occurs = |entry: &&Entry| entry.english.literals.iter().all(|literal| text.contains(literal.as_str()));
     let entries: Vec<&Entry> = catalogue.entries().iter().filter(occurs).collect();
     let spans_sentences = |entry: &&Entry| entry.english.literals.iter().any(|literal| literal.contains(". "));
     if text.trim_end().contains(". ") && !text.contains('“') && !entries.iter().any(spans_sentences) {
@@ -74,12 +62,7 @@ pub(crate) fn translate(catalogue: &Catalogue, text: &str) -> (String, bool) {
             return sentences;
         }
     }
-    let mut matcher = Matcher {
-        entries: &entries,
-        rows: BTreeMap::new(),
-        parts: BTreeMap::new(),
-        steps: 0,
-    };
+    let mut matcher = Matcher { entries: &entries, rows: BTreeMap::new(), parts: BTreeMap::new(), steps: 0 };
     let reading = matcher.row(text);
     let retried = (matcher.steps > STEPS_MAX).then(in_halves).flatten();
     retried.unwrap_or((reading.text, reading.cost.unknown_letters == 0))
@@ -94,9 +77,7 @@ fn translate_each<'a>(catalogue: &Catalogue, texts: impl IntoIterator<Item = &'a
 fn halves(text: &str) -> Option<(&str, &str)> {
     ["\n", ". ", "; ", ", "].into_iter().find_map(|separator| {
         let ends = text.match_indices(separator).map(|(at, _)| at + separator.len());
-        let end = ends
-            .filter(|end| *end < text.len())
-            .min_by_key(|end| end.abs_diff(text.len() / 2))?;
+        let end = ends.filter(|end| *end < text.len()).min_by_key(|end| end.abs_diff(text.len() / 2))?;
         Some(text.split_at(end))
     })
 }
@@ -105,9 +86,7 @@ fn halves(text: &str) -> Option<(&str, &str)> {
 pub(crate) fn letters(text: &str) -> usize {
     let is_id =
         |token: &str| token.contains(char::is_numeric) && !token.contains(|sign| matches!(sign, 'g'..='z' | 'A'..='Z'));
-    let tokens = text
-        .split(|sign: char| !sign.is_alphanumeric() && sign != '-')
-        .filter(|token| !is_id(token));
+    let tokens = text.split(|sign: char| !sign.is_alphanumeric() && sign != '-').filter(|token| !is_id(token));
     let words = tokens.flat_map(|token| token.split(|sign: char| !sign.is_ascii_alphabetic()));
     words.map(str::len).filter(|length| *length > 1).sum()
 }
@@ -168,10 +147,7 @@ impl<'a> Matcher<'a> {
             let rest = self.row(&text[at..]);
             let cost = first.cost.plus(rest.cost);
             if cost < best.cost {
-                best = Reading {
-                    text: first.text + &rest.text,
-                    cost,
-                };
+                best = Reading { text: first.text + &rest.text, cost };
             }
         }
         self.rows.insert(text, best.clone());
@@ -184,9 +160,7 @@ impl<'a> Matcher<'a> {
             return known.clone();
         }
         let core = text.trim();
-        let quoted = core
-            .strip_prefix(['“', '"'])
-            .and_then(|rest| rest.strip_suffix(['”', '"']));
+        let quoted = core.strip_prefix(['“', '"']).and_then(|rest| rest.strip_suffix(['”', '"']));
         if letters(core) == 0 || quoted.is_some_and(|quoted| !quoted.contains(['”', '"'])) {
             // A quotation stays as it is, unless the catalogue has it with its marks.
             let entry = self.entries.iter().find(|entry| entry.english.literals == [core]);
@@ -218,10 +192,7 @@ impl<'a> Matcher<'a> {
                 }
                 return;
             }
-            [last] => (
-                last,
-                rest.strip_suffix(last.as_str()).map(str::len).into_iter().collect(),
-            ),
+            [last] => (last, rest.strip_suffix(last.as_str()).map(str::len).into_iter().collect()),
             // Of two placeholders that touch, the second takes everything.
             [next, ..] if next.is_empty() => (next, vec![0]),
             [next, ..] => (next, rest.match_indices(next.as_str()).map(|(at, _)| at).collect()),
@@ -240,20 +211,13 @@ impl<'a> Matcher<'a> {
     fn apply(&mut self, entry: &Entry, captures: &[&'a str]) -> Option<Reading> {
         let english = &entry.english;
         let is_distinct = english.literals.iter().map(|literal| letters(literal)).sum::<usize>() >= DISTINCT_LETTERS;
-        let mut cost = Cost {
-            templates: 1,
-            ..Cost::default()
-        };
+        let mut cost = Cost { templates: 1, ..Cost::default() };
         let mut values = BTreeMap::new();
         for (capture, name) in captures.iter().zip(&english.names) {
             if name.starts_with('#') && (letters(capture) > 0 || capture.contains(' ')) {
                 return None;
             }
-            let value = if entry.translated.quotes(name) {
-                Reading::unchanged(capture, 0)
-            } else {
-                self.row(capture)
-            };
+            let value = if entry.translated.quotes(name) { Reading::unchanged(capture, 0) } else { self.row(capture) };
             if value.cost.unknown_letters > 0 && !is_distinct && name != "name" {
                 return None;
             }

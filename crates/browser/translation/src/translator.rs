@@ -47,11 +47,7 @@ impl Translator {
         let numbers = literals.flat_map(|literal| literal.split(|sign: char| !sign.is_ascii_digit()));
         let mut spelled = BTreeSet::new();
         spelled.extend(numbers.map(str::to_owned));
-        Translator(Some(Rc::new(Language {
-            catalogue,
-            spelled,
-            cache: RefCell::default(),
-        })))
+        Translator(Some(Rc::new(Language { catalogue, spelled, cache: RefCell::default() })))
     }
 
     /// Returns the text to show.

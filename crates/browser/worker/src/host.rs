@@ -95,10 +95,8 @@ impl Host {
         let batch = match codec::decode::<Batch<ToNode>>(&bytes) {
             Ok(batch) => batch,
             Err(error) => {
-                return self.refuse(
-                    format!("the page and this Worker have different versions: {error}"),
-                    Remedy::Reload,
-                );
+                return self
+                    .refuse(format!("the page and this Worker have different versions: {error}"), Remedy::Reload);
             }
         };
         if port::is_roll_call(data) {
@@ -164,11 +162,7 @@ impl Host {
     }
 
     fn run(&self, recovered: Recovered) {
-        let Recovered {
-            mut run_loop,
-            storage,
-            recovery,
-        } = recovered;
+        let Recovered { mut run_loop, storage, recovery } = recovered;
         run_loop.messages.push(FromNode::Booted { storage, recovery });
         run_loop.report_each_step();
         *self.stage.borrow_mut() = Stage::Running(run_loop);
@@ -349,13 +343,7 @@ async fn open_kept(port: Option<MessagePort>, host: Weak<Host>) -> Result<(stora
     let go_on = move || host.upgrade().into_iter().for_each(|host| host.enqueue([]));
     let (keeper, files, files_were_missing) = Keeper::open(port, go_on).await;
     let disk = WorkerDisk::new(files)?;
-    Ok((
-        storage::Opened {
-            disk,
-            files_were_missing,
-        },
-        keeper,
-    ))
+    Ok((storage::Opened { disk, files_were_missing }, keeper))
 }
 
 /// Opens the disk and starts the node from it, or from the state in `boot`.
@@ -367,11 +355,7 @@ async fn recover(
 ) -> Result<Recovered, StartError> {
     let started = scope::wall_ms();
     let (opened, storage, keeper) = match &boot.directory {
-        Ok(directory) => (
-            open(directory, boot, &host).await.map_err(start_error)?,
-            Storage::Opfs,
-            None,
-        ),
+        Ok(directory) => (open(directory, boot, &host).await.map_err(start_error)?, Storage::Opfs, None),
         Err(why) => {
             let (opened, keeper) = open_kept(keeper, host.clone()).await.map_err(start_error)?;
             (opened, Storage::Tab { why: why.clone() }, Some(keeper))
@@ -392,11 +376,7 @@ async fn recover(
             host.enqueue([Arrival::Frame(from, bytes)]);
         }
     };
-    let platform = WorkerPlatform {
-        ports: Ports::new(receive),
-        tape,
-        keeper,
-    };
+    let platform = WorkerPlatform { ports: Ports::new(receive), tape, keeper };
     let (mut run_loop, mut recovery) =
         run_loop::start(boot, opened.disk, durability, platform).map_err(|unable| match unable {
             node::storage::StorageReadError::Disk(error) => start_error(error),
@@ -406,10 +386,6 @@ async fn recover(
     let (node, outbox) = (&mut run_loop.node, &mut run_loop.outbox);
     node.handle_input(node.now(), NodeInput::NameDisks(true), outbox);
     recovery.wall_ms = scope::wall_ms() - started;
-    let recovered = Recovered {
-        run_loop: Box::new(run_loop),
-        storage,
-        recovery,
-    };
+    let recovered = Recovered { run_loop: Box::new(run_loop), storage, recovery };
     recovered.write(&this)
 }

@@ -32,9 +32,7 @@ impl Keeper {
         let first = JsFuture::from(Promise::new(&mut |resolve, _| port.set_onmessage(Some(&resolve)))).await;
         let found = first.map_or(JsValue::NULL, |event| event.unchecked_into::<MessageEvent>().data());
         let files = [0, 1].map(|number| {
-            let bytes = found
-                .dyn_ref::<Array>()
-                .map(|files| Uint8Array::new(&files.get(number)).to_vec());
+            let bytes = found.dyn_ref::<Array>().map(|files| Uint8Array::new(&files.get(number)).to_vec());
             let (copy, port) = (bytes.unwrap_or_default().into(), port.clone());
             Box::new(KeptFile { number, copy, port }) as Box<dyn RawFile>
         });
@@ -45,12 +43,7 @@ impl Keeper {
             on_answer();
         });
         port.set_onmessage(Some(receiver.as_ref().unchecked_ref()));
-        let keeper = Keeper {
-            port,
-            flushes: VecDeque::new(),
-            answered,
-            _receiver: receiver,
-        };
+        let keeper = Keeper { port, flushes: VecDeque::new(), answered, _receiver: receiver };
         (keeper, files, found.is_null())
     }
 

@@ -58,11 +58,7 @@ pub fn start_node() {
         }
     };
     listen(Host::with_receipts(pass, Rc::clone(&receipts)), reports, receipts);
-    let ready = FromNode::Ready {
-        build: BUILD.to_string(),
-        wall_ms: scope::own_wall_ms(),
-        boot: None,
-    };
+    let ready = FromNode::Ready { build: BUILD.to_string(), wall_ms: scope::own_wall_ms(), boot: None };
     send(&Batch::of(Instant(0), ready), None);
 }
 

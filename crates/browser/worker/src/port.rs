@@ -19,17 +19,13 @@ pub struct Ports {
 impl Ports {
     /// Starts without ports. `receive` gets every message that arrives, with the node that sent it.
     pub fn new(receive: impl Fn(NodeId, Vec<u8>) + 'static) -> Ports {
-        Ports {
-            receive: Rc::new(receive),
-            peers: BTreeMap::new(),
-        }
+        Ports { receive: Rc::new(receive), peers: BTreeMap::new() }
     }
 
     /// Connects `port` to a node and closes an earlier port to it.
     pub fn connect(&mut self, peer: NodeId, port: MessagePort) {
         let receive = Rc::clone(&self.receive);
-        self.peers
-            .insert(peer, Port::open(port, move |bytes| receive(peer, bytes)));
+        self.peers.insert(peer, Port::open(port, move |bytes| receive(peer, bytes)));
     }
 
     /// Closes all ports. Their receivers stay in memory, because one of them may be running right now.
@@ -62,10 +58,7 @@ impl Port {
             receive(bytes.unwrap_or_default());
         });
         port.set_onmessage(Some(receiver.as_ref().unchecked_ref()));
-        Port {
-            port,
-            _receiver: receiver,
-        }
+        Port { port, _receiver: receiver }
     }
 }
 

@@ -65,10 +65,7 @@ fn is_routine(report: &Report, before: &Status) -> bool {
     let is_heartbeat = |event: &NodeEvent| {
         matches!(
             event,
-            NodeEvent::Sent {
-                summary: MessageSummary::Heartbeat { .. } | MessageSummary::Matched { .. },
-                ..
-            }
+            NodeEvent::Sent { summary: MessageSummary::Heartbeat { .. } | MessageSummary::Matched { .. }, .. }
         )
     };
     report.log.is_none()
@@ -111,24 +108,14 @@ mod tests {
         };
         let (node, _) = Node::boot(config, [&[], &[]], Instant(0), &mut NodeOutbox::default()).unwrap();
         let sent = NodeEvent::Sent {
-            message: MessageId {
-                from: NodeId(1),
-                boot: 1,
-                number: ms,
-            },
+            message: MessageId { from: NodeId(1), boot: 1, number: ms },
             to: NodeId(2),
-            summary: MessageSummary::Matched {
-                term: Term(1),
-                match_index: LogIndex(0),
-            },
+            summary: MessageSummary::Matched { term: Term(1), match_index: LogIndex(0) },
             fate: netem::Fate::Lost,
         };
         let report = Report {
             now: at,
-            status: Status {
-                deadline: Instant(at.0 + 150_000),
-                ..node.status()
-            },
+            status: Status { deadline: Instant(at.0 + 150_000), ..node.status() },
             events: vec![(at, sent)],
             log: None,
             queues: None,
@@ -138,13 +125,10 @@ mod tests {
 
     /// Returns the milliseconds of all events.
     fn told(batch: Option<Batch<FromNode>>) -> Vec<u64> {
-        let events = batch
-            .into_iter()
-            .flat_map(|batch| batch.messages)
-            .flat_map(|message| match message {
-                FromNode::Report(report) => report.events,
-                _ => Vec::new(),
-            });
+        let events = batch.into_iter().flat_map(|batch| batch.messages).flat_map(|message| match message {
+            FromNode::Report(report) => report.events,
+            _ => Vec::new(),
+        });
         events.map(|(at, _)| at.0 / 1_000).collect()
     }
 
@@ -164,13 +148,7 @@ mod tests {
         reports.set_page_dozes(true);
         reports.pass(answer(0), 0.0);
         assert!(reports.pass(answer(50), 50.0).is_none());
-        let posted = reports.take(
-            Batch {
-                sent_at: Instant(60_000),
-                messages: Vec::new(),
-            },
-            60.0,
-        );
+        let posted = reports.take(Batch { sent_at: Instant(60_000), messages: Vec::new() }, 60.0);
         assert_eq!(posted.map(|batch| batch.unwrap().messages.len()), [1, 0]);
     }
 
@@ -190,10 +168,7 @@ mod tests {
 
         let leading = FromNode::Leading { term: Term(2) };
         let batch = dozing().pass(Batch::of(Instant(0), leading.clone()), 200.0).unwrap();
-        assert_eq!(
-            (batch.sent_at, batch.messages.last()),
-            (Instant(150_000), Some(&leading))
-        );
+        assert_eq!((batch.sent_at, batch.messages.last()), (Instant(150_000), Some(&leading)));
         assert_eq!(told(Some(batch)), [100, 150]);
     }
 }

@@ -78,11 +78,7 @@ impl LoopScheduler {
                 run_at_once();
             }
         });
-        LoopScheduler {
-            channel,
-            on_timer,
-            _receive: receive,
-        }
+        LoopScheduler { channel, on_timer, _receive: receive }
     }
 
     /// Runs the loop after all messages that are queued now.
@@ -119,12 +115,7 @@ impl LoopScheduler {
         let Some(due_wall_ms) = due_wall_ms else {
             return self.channel.cancel_timer();
         };
-        if self
-            .channel
-            .timer
-            .get()
-            .is_some_and(|timer| timer.due_wall_ms <= due_wall_ms)
-        {
+        if self.channel.timer.get().is_some_and(|timer| timer.due_wall_ms <= due_wall_ms) {
             return;
         }
         self.channel.cancel_timer();
@@ -185,8 +176,6 @@ impl SelfChannel {
     }
 
     fn post(&self) {
-        self.sender
-            .post_message(&JsValue::NULL)
-            .expect("null can always be posted");
+        self.sender.post_message(&JsValue::NULL).expect("null can always be posted");
     }
 }

@@ -108,10 +108,7 @@ pub async fn open_file(directory: &str, name: &str) -> Result<OpenedFile, Storag
         return Err(StorageError::NotGiven(why));
     }
     let log = OpfsLog::new(access_handle(&file, &format!("{directory}/{name}")).await?);
-    Ok(OpenedFile {
-        log: Box::new(log),
-        was_missing,
-    })
+    Ok(OpenedFile { log: Box::new(log), was_missing })
 }
 
 /// A log file in the Origin Private File System. Its handle is released when this is dropped.
@@ -124,20 +121,14 @@ pub struct OpfsLog {
 impl OpfsLog {
     /// Creates a log file from its handle.
     pub fn new(handle: FileSystemSyncAccessHandle) -> OpfsLog {
-        OpfsLog {
-            handle,
-            at: FileSystemReadWriteOptions::new(),
-        }
+        OpfsLog { handle, at: FileSystemReadWriteOptions::new() }
     }
 }
 
 impl RawFile for OpfsLog {
     fn write_at(&mut self, at: u64, bytes: &[u8]) -> Result<f64, Refusal> {
         self.at.set_at_f64(at as f64);
-        let written = self
-            .handle
-            .write_with_u8_array_and_options(bytes, &self.at)
-            .map_err(|error| refusal(&error))?;
+        let written = self.handle.write_with_u8_array_and_options(bytes, &self.at).map_err(|error| refusal(&error))?;
         if NO_SPACE.contains(&written) {
             let written = written as i64;
             return Err(Refusal::NoRoom(format!("the browser answered {written} to a write")));
@@ -147,9 +138,7 @@ impl RawFile for OpfsLog {
 
     fn read_at(&mut self, at: u64, into: &mut [u8]) -> Result<f64, Refusal> {
         self.at.set_at_f64(at as f64);
-        self.handle
-            .read_with_u8_array_and_options(into, &self.at)
-            .map_err(|error| refusal(&error))
+        self.handle.read_with_u8_array_and_options(into, &self.at).map_err(|error| refusal(&error))
     }
 
     fn size(&mut self) -> Result<f64, Refusal> {
@@ -157,9 +146,7 @@ impl RawFile for OpfsLog {
     }
 
     fn truncate(&mut self, bytes: u64) -> Result<(), Refusal> {
-        self.handle
-            .truncate_with_f64(bytes as f64)
-            .map_err(|error| refusal(&error))
+        self.handle.truncate_with_f64(bytes as f64).map_err(|error| refusal(&error))
     }
 
     fn flush(&mut self, _end: u64) -> Result<(), Refusal> {
@@ -175,9 +162,7 @@ impl Drop for OpfsLog {
 
 async fn root() -> Result<FileSystemDirectoryHandle, StorageError> {
     let storage = Reflect::get(&scope::global().navigator(), &"storage".into()).unwrap_or(JsValue::UNDEFINED);
-    let get = Reflect::get(&storage, &"getDirectory".into())
-        .ok()
-        .and_then(|get| get.dyn_into::<Function>().ok());
+    let get = Reflect::get(&storage, &"getDirectory".into()).ok().and_then(|get| get.dyn_into::<Function>().ok());
     let Some(get) = get else {
         let why = "this browser has no private file system here".into();
         return Err(StorageError::NotGiven(why));
@@ -186,9 +171,7 @@ async fn root() -> Result<FileSystemDirectoryHandle, StorageError> {
         Ok(promise) => JsFuture::from(Promise::from(promise)).await,
         Err(error) => Err(error),
     };
-    opened
-        .map(JsValue::unchecked_into)
-        .map_err(|error| refused("open its private file system", &error))
+    opened.map(JsValue::unchecked_into).map_err(|error| refused("open its private file system", &error))
 }
 
 /// Opens a file and creates it if it is missing. Also returns whether it was.
@@ -202,9 +185,7 @@ async fn file_handle(
     let mut here = root;
     for part in directory.split('/') {
         let next = JsFuture::from(here.get_directory_handle_with_options(part, &create)).await;
-        here = next
-            .map_err(|error| refused(&format!("open the directory {directory}"), &error))?
-            .unchecked_into();
+        here = next.map_err(|error| refused(&format!("open the directory {directory}"), &error))?.unchecked_into();
     }
     if let Ok(file) = JsFuture::from(here.get_file_handle(name)).await {
         return Ok((file.unchecked_into(), false));
@@ -253,18 +234,10 @@ fn out_of_space(error: &JsValue) -> bool {
 
 fn refusal(error: &JsValue) -> Refusal {
     let why = scope::describe(error);
-    if out_of_space(error) {
-        Refusal::NoRoom(why)
-    } else {
-        Refusal::Failed(why)
-    }
+    if out_of_space(error) { Refusal::NoRoom(why) } else { Refusal::Failed(why) }
 }
 
 fn refused(what: &str, error: &JsValue) -> StorageError {
     let why = format!("the browser refused to {what}: {}", scope::describe(error));
-    if out_of_space(error) {
-        StorageError::NoRoom(why)
-    } else {
-        StorageError::NotGiven(why)
-    }
+    if out_of_space(error) { StorageError::NoRoom(why) } else { StorageError::NotGiven(why) }
 }

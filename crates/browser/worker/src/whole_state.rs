@@ -24,11 +24,7 @@ pub(crate) async fn fetch() -> bool {
 
 #[cfg(feature = "split")]
 #[wasm_split_helpers::wasm_split(state, fallible)]
-#[allow(
-    improper_ctypes_definitions,
-    improper_ctypes,
-    reason = "both sides are of one compiler"
-)]
+#[allow(improper_ctypes_definitions, improper_ctypes, reason = "both sides are of one compiler")]
 fn linked() -> Result<WholeState, wasm_split_helpers::SplitLoaderError> {
     Ok(WholeState::LINKED)
 }

@@ -57,21 +57,15 @@ pub(crate) fn ablations(args: &Ablations) -> Result<Exit, String> {
         files::check_writable(path)?;
     }
     let signals = Signals::listen()?;
-    let rules: Vec<Rule> = Rule::ALL
-        .iter()
-        .copied()
-        .filter(|rule| args.rule.is_none_or(|only| only == *rule))
-        .collect();
+    let rules: Vec<Rule> =
+        Rule::ALL.iter().copied().filter(|rule| args.rule.is_none_or(|only| only == *rule)).collect();
     let mut hunts = hunt_all(args, &rules, &signals);
     hunts.sort_by_key(|hunt| hunt.rule);
     let is_complete = hunts.len() == rules.len() && !hunts.iter().any(Hunt::cut_short);
     let written = match &args.table {
         Some(path) if is_complete => files::write(path, format!("{HEAD}\n{}", table(&hunts)).as_bytes()).map(drop),
         Some(path) => {
-            out::warn(&format!(
-                "{} was not written, because the table is incomplete",
-                path.display()
-            ));
+            out::warn(&format!("{} was not written, because the table is incomplete", path.display()));
             Ok(())
         }
         None => Ok(()),
@@ -89,16 +83,10 @@ pub(crate) fn ablations(args: &Ablations) -> Result<Exit, String> {
         out::print(&table(&hunts))?;
     }
     written?;
-    let missed: Vec<&str> = hunts
-        .iter()
-        .filter(|hunt| hunt.caught().is_none() && !hunt.cut_short())
-        .map(|hunt| hunt.rule.name())
-        .collect();
+    let missed: Vec<&str> =
+        hunts.iter().filter(|hunt| hunt.caught().is_none() && !hunt.cut_short()).map(|hunt| hunt.rule.name()).collect();
     if !missed.is_empty() {
-        out::warn(&format!(
-            "no run violated a guarantee without these rules: {}",
-            missed.join(", ")
-        ));
+        out::warn(&format!("no run violated a guarantee without these rules: {}", missed.join(", ")));
     }
     Ok(match signals.exit_code() {
         _ if !missed.is_empty() => Exit::Violation,
@@ -117,10 +105,7 @@ fn hunt_all(args: &Ablations, rules: &[Rule], signals: &Signals) -> Vec<Hunt> {
                 return;
             }
             let found = hunt(*rule, args.seeds_max, || !signals.received());
-            hunts
-                .lock()
-                .unwrap_or_else(|poisoned| poisoned.into_inner())
-                .push(found);
+            hunts.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).push(found);
         }
     };
     thread::scope(|scope| {

@@ -236,13 +236,7 @@ mod tests {
         };
         assert_eq!(part("ftq cluster --nodes 3"), Some("cluster"));
         assert_eq!(part("ftq bench servers"), Some("bench servers"));
-        for line in [
-            "ftq open",
-            "ftq check x.log",
-            "ftq fuzz --seeds 0..10",
-            "ftq bench core",
-            "ftq client",
-        ] {
+        for line in ["ftq open", "ftq check x.log", "ftq fuzz --seeds 0..10", "ftq bench core", "ftq client"] {
             assert_eq!(part(line), None, "{line}");
         }
     }

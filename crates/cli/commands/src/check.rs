@@ -80,13 +80,7 @@ pub(crate) fn check(args: &Check, page: &[u8]) -> Result<Exit, String> {
     let files = match read(&args.files)? {
         Source::Foreign(files) => files,
         Source::Own(run, bytes) => {
-            let exit = print(
-                &[Judged::of(&AnyRun::Replayed(run))?],
-                &Files::default(),
-                &[],
-                &args.output,
-                None,
-            )?;
+            let exit = print(&[Judged::of(&AnyRun::Replayed(run))?], &Files::default(), &[], &args.output, None)?;
             let name = "run.ftq".to_owned();
             return args.output.show(exit, page, || Offer::Run(SavedRun { name, bytes }));
         }
@@ -95,11 +89,7 @@ pub(crate) fn check(args: &Check, page: &[u8]) -> Result<Exit, String> {
         Some(path) => Some(read_text(path)?),
         None => files.patterns.clone(),
     };
-    let patterns = given
-        .as_deref()
-        .map(Patterns::parse)
-        .transpose()
-        .map_err(|why| why.to_string())?;
+    let patterns = given.as_deref().map(Patterns::parse).transpose().map_err(|why| why.to_string())?;
     let mut reading = read_runs(&files, patterns)?;
     let guess = reading.patterns.as_ref().filter(|_| reading.declined.is_none());
     let doubt = guess.and_then(|patterns| patterns.doubt(&files, &reading.runs));
@@ -108,28 +98,16 @@ pub(crate) fn check(args: &Check, page: &[u8]) -> Result<Exit, String> {
             reading.notices.insert(0, doubt.sentence.clone());
         } else {
             let advice = "Start from these patterns. --save-patterns FILE writes them, and --patterns FILE reads them:";
-            out::print(&printable(&format!(
-                "{}\n{advice}\n\n{}\n",
-                doubt.sentence, doubt.start
-            )))?;
+            out::print(&printable(&format!("{}\n{advice}\n\n{}\n", doubt.sentence, doubt.start)))?;
         }
     }
     if let Some(path) = &args.save_patterns {
-        let patterns = reading
-            .patterns
-            .as_ref()
-            .ok_or("these files have a known format, and need no patterns")?;
+        let patterns = reading.patterns.as_ref().ok_or("these files have a known format, and need no patterns")?;
         if path.exists() {
-            return Err(format!(
-                "{} exists: name a new file for --save-patterns",
-                path.display()
-            ));
+            return Err(format!("{} exists: name a new file for --save-patterns", path.display()));
         }
         files::write(path, doubt.as_ref().map_or(patterns.text(), |it| &it.start).as_bytes())?;
-        out::warn(&format!(
-            "the patterns are in {}. Correct them, and remove the line `guessed: yes`",
-            path.display()
-        ));
+        out::warn(&format!("the patterns are in {}. Correct them, and remove the line `guessed: yes`", path.display()));
     }
     if reading.runs.is_empty() {
         let cause = reading.declined.unwrap_or_else(|| match doubt {
@@ -142,9 +120,7 @@ pub(crate) fn check(args: &Check, page: &[u8]) -> Result<Exit, String> {
             return Err(why + " With --open, the page helps to make them.");
         }
         out::warn(&why);
-        return args
-            .output
-            .show(Exit::Refused, page, || Offer::Logs(files.bundle(given.as_deref())));
+        return args.output.show(Exit::Refused, page, || Offer::Logs(files.bundle(given.as_deref())));
     }
     if let Some(region) = args.region {
         let titles: Vec<String> = reading.runs.iter().take(20).map(|run| run.title.clone()).collect();
@@ -152,21 +128,13 @@ pub(crate) fn check(args: &Check, page: &[u8]) -> Result<Exit, String> {
         if !titles.iter().any(|title| title.starts_with("region ")) && reading.runs.is_empty() {
             return Err("the files have no regions. Leave --region out".to_owned());
         } else if reading.runs.is_empty() {
-            return Err(format!(
-                "the files have no region {region}. They have: {}",
-                printable(&titles.join(", "))
-            ));
+            return Err(format!("the files have no region {region}. They have: {}", printable(&titles.join(", "))));
         }
     }
-    let runs: Vec<AnyRun> = reading
-        .runs
-        .into_iter()
-        .map(|run| AnyRun::Observed(Box::new(run)))
-        .collect();
+    let runs: Vec<AnyRun> = reading.runs.into_iter().map(|run| AnyRun::Observed(Box::new(run))).collect();
     let judged = runs.iter().map(Judged::of).collect::<Result<Vec<_>, _>>()?;
     let exit = print(&judged, &files, &reading.notices, &args.output, None)?;
-    args.output
-        .show(exit, page, || Offer::Logs(files.bundle(given.as_deref())))
+    args.output.show(exit, page, || Offer::Logs(files.bundle(given.as_deref())))
 }
 
 fn read_runs(files: &Files, patterns: Option<Patterns>) -> Result<readers::Reading, String> {
@@ -188,11 +156,8 @@ pub(crate) fn show_tested(
     output: &Output,
     page: &[u8],
 ) -> Result<Exit, String> {
-    let runs: Vec<AnyRun> = read_runs(files, None)?
-        .runs
-        .into_iter()
-        .map(|run| AnyRun::Observed(Box::new(run)))
-        .collect();
+    let runs: Vec<AnyRun> =
+        read_runs(files, None)?.runs.into_iter().map(|run| AnyRun::Observed(Box::new(run))).collect();
     let judged = runs.iter().map(Judged::of).collect::<Result<Vec<_>, _>>()?;
     let mut exit = print(&judged, files, &[], output, problem.as_deref())?;
     if judged.iter().any(Judged::has_fault) {
@@ -226,10 +191,7 @@ fn print(
 impl Output {
     /// Returns the same flags without `--open`.
     pub(crate) fn without_page(&self) -> Output {
-        Output {
-            open: false,
-            ..self.clone()
-        }
+        Output { open: false, ..self.clone() }
     }
 
     /// Serves the page if that is wanted, and then returns `exit`.

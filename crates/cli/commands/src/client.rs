@@ -185,10 +185,7 @@ struct Session {
 
 impl Session {
     fn open(config: &Arc<ClusterConfig>, listener: Listener) -> Result<Session, String> {
-        Ok(Session {
-            signals: OperationSignals::listen()?,
-            client: ClusterClient::open(config, listener)?,
-        })
+        Ok(Session { signals: OperationSignals::listen()?, client: ClusterClient::open(config, listener)? })
     }
 
     /// Submits an operation and waits for its result. If that takes long, first prints the reason on standard error.
@@ -206,8 +203,7 @@ impl Session {
             }
             self.signals.received().is_none()
         };
-        self.signals
-            .during(|| self.client.submit_while(operation, patience, continues))
+        self.signals.during(|| self.client.submit_while(operation, patience, continues))
     }
 }
 
@@ -220,9 +216,7 @@ fn has_taken_item(done: &OperationResult) -> bool {
 /// for an item that `is_taken` from its queue.
 fn print_answer(text: &str, is_taken: bool) -> bool {
     let print = if is_taken { out::deliver } else { out::print };
-    print(&format!("{text}\n"))
-        .inspect_err(|why| out::warn(&format!("{why}. The last answer was: {text}")))
-        .is_ok()
+    print(&format!("{text}\n")).inspect_err(|why| out::warn(&format!("{why}. The last answer was: {text}"))).is_ok()
 }
 
 /// Returns the text for the result of an operation, and the exit code that fits.
@@ -231,10 +225,9 @@ fn answer(done: &OperationResult, client: &ClusterClient) -> (String, Exit) {
         Ok(Answer::Qid(qid)) => (qid.to_string(), Exit::Clean),
         Ok(Answer::Size(size)) => (size.to_string(), Exit::Clean),
         Ok(answer) => (answer.to_string(), Exit::Clean),
-        Err(Failure::Queue(error @ (QueueError::NoSuchQueue | QueueError::NoSuchLabel))) => (
-            format!("{error}. `create_queue 7` creates one with the label 7, and prints its id"),
-            Exit::Violation,
-        ),
+        Err(Failure::Queue(error @ (QueueError::NoSuchQueue | QueueError::NoSuchLabel))) => {
+            (format!("{error}. `create_queue 7` creates one with the label 7, and prints its id"), Exit::Violation)
+        }
         Err(error @ (Failure::Queue(_) | Failure::KeyReused)) => (error.to_string(), Exit::Violation),
         Err(Failure::OutcomeUnknown) => {
             let text =
@@ -292,12 +285,10 @@ fn prompt(config: &Arc<ClusterConfig>, patience: Duration) -> Result<Exit, Strin
         let _ = editor.load_history(file);
     }
     let printer = Arc::clone(&notices);
-    let listener: Listener = Box::new(
-        move |event| match &*printer.lock().unwrap_or_else(PoisonError::into_inner) {
-            Some(printer) => drop(printer.send(event_text(event) + "\n")),
-            None => out::warn(&event_text(event)),
-        },
-    );
+    let listener: Listener = Box::new(move |event| match &*printer.lock().unwrap_or_else(PoisonError::into_inner) {
+        Some(printer) => drop(printer.send(event_text(event) + "\n")),
+        None => out::warn(&event_text(event)),
+    });
     let session = Session::open(config, listener)?;
     out::print(
         "Type an operation, such as create_queue 7, and then push 1 42. Tab completes, `help` lists the operations, Ctrl-D ends.\n",
@@ -310,10 +301,7 @@ fn prompt(config: &Arc<ClusterConfig>, patience: Duration) -> Result<Exit, Strin
             Err(error) => return Err(prompt_failed(error)),
         };
         // Pasted text can have several lines.
-        let mut lines = text
-            .lines()
-            .map(command_line::without_comment)
-            .filter(|line| !line.is_empty());
+        let mut lines = text.lines().map(command_line::without_comment).filter(|line| !line.is_empty());
         while let Some(line) = lines.next() {
             let _ = editor.add_history_entry(line);
             if let Some(file) = &history {
@@ -326,10 +314,9 @@ fn prompt(config: &Arc<ClusterConfig>, patience: Duration) -> Result<Exit, Strin
                 line => {
                     let mut is_taken = false;
                     let (text, signal) = match command_line::parse(line) {
-                        _ if members::is_command(line) => (
-                            members::answer_line(&session, line, patience).0,
-                            session.signals.received(),
-                        ),
+                        _ if members::is_command(line) => {
+                            (members::answer_line(&session, line, patience).0, session.signals.received())
+                        }
                         Ok(operation) => {
                             let done = session.submit(operation, patience);
                             is_taken = has_taken_item(&done);
@@ -377,10 +364,7 @@ fn event_text(event: &ClusterEvent) -> String {
 fn help() -> String {
     let lines = Operation::HELP.iter();
     let lines = lines.map(|operation| format!("  {:<22} {}\n", operation.usage, operation.help));
-    let members = format!(
-        "  {:<22} {}\n",
-        "members", "lists the nodes; `members --help` shows how to change them"
-    );
+    let members = format!("  {:<22} {}\n", "members", "lists the nodes; `members --help` shows how to change them");
     lines.chain([members]).collect()
 }
 
@@ -392,14 +376,9 @@ impl Completer for Operations {
 
     fn complete(&self, line: &str, pos: usize, _: &Context<'_>) -> rustyline::Result<(usize, Vec<Pair>)> {
         let found = command_line::completions(&line[..pos], &[]);
-        let pairs = found.into_iter().map(|found| Pair {
-            display: found.word,
-            replacement: found.line,
-        });
-        let members = members::completions(&line[..pos]).map(|line| Pair {
-            display: line.to_owned(),
-            replacement: format!("{line} "),
-        });
+        let pairs = found.into_iter().map(|found| Pair { display: found.word, replacement: found.line });
+        let members = members::completions(&line[..pos])
+            .map(|line| Pair { display: line.to_owned(), replacement: format!("{line} ") });
         Ok((0, pairs.chain(members).collect()))
     }
 }

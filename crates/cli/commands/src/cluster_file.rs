@@ -24,11 +24,7 @@ pub(crate) struct ClusterFile {
 /// Returns the file that `ftq cluster` writes, unless only that of `ftq configure` exists.
 fn default_file() -> &'static str {
     const IN_DIR: &str = "ftqueue-data/cluster.toml";
-    if Path::new(FILE).exists() && !Path::new(IN_DIR).exists() {
-        FILE
-    } else {
-        IN_DIR
-    }
+    if Path::new(FILE).exists() && !Path::new(IN_DIR).exists() { FILE } else { IN_DIR }
 }
 
 /// Parses `HOST[:PORT]`.
@@ -115,18 +111,12 @@ impl Contacts {
     /// As [`ClusterFile::read`], or the file is missing and no contact answers.
     pub(crate) fn config(&self, file: &ClusterFile) -> Result<Arc<ClusterConfig>, String> {
         let mut config = if !self.contacts.is_empty() && file.check_exists().is_err() {
-            let entrance = join::Entrance {
-                secret_file: self.secret_file.clone(),
-                no_tls: self.no_tls,
-            };
+            let entrance = join::Entrance { secret_file: self.secret_file.clone(), no_tls: self.no_tls };
             join::fetch_config(&self.contacts, &entrance, &file.file)?
         } else {
             Arc::unwrap_or_clone(file.read()?)
         };
-        let stored = self
-            .data
-            .iter()
-            .flat_map(|data| address_book::contacts_in(&config, data));
+        let stored = self.data.iter().flat_map(|data| address_book::contacts_in(&config, data));
         config.contacts = self.contacts.iter().cloned().chain(stored).collect();
         Ok(Arc::new(config))
     }

@@ -155,12 +155,8 @@ impl RunRecorder {
             let seconds = at.0 as f64 / 1e6;
             format!("a guarantee was violated at {seconds} s: {what}. The run is in {file}")
         });
-        let unchecked = run
-            .why_unchecked()
-            .map(|why| format!("the guarantees are not checked for a while: {why}"));
-        let stopped = run
-            .why_stopped()
-            .map(|why| format!("the run is no longer recorded or checked: {why}"));
+        let unchecked = run.why_unchecked().map(|why| format!("the guarantees are not checked for a while: {why}"));
+        let stopped = run.why_stopped().map(|why| format!("the run is no longer recorded or checked: {why}"));
         let warnings: Vec<String> = [violation, unchecked, stopped, failure].into_iter().flatten().collect();
         for warning in warnings.iter().filter(|warning| !self.warnings.contains(warning)) {
             out::warn(warning);

@@ -92,21 +92,13 @@ pub(crate) fn configure(args: &Configure) -> Result<Exit, String> {
                 file.display()
             ));
         }
-        out::print(&format!(
-            "{} already lists these nodes\n{}",
-            file.display(),
-            plaintext_notice(&existing)
-        ))?;
+        out::print(&format!("{} already lists these nodes\n{}", file.display(), plaintext_notice(&existing)))?;
         return Ok(Exit::Clean);
     }
     if let Some(folder) = file.parent() {
         std::fs::create_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
     }
-    let encryption = if args.no_tls {
-        Encryption::Off
-    } else {
-        Encryption::AcrossMachines
-    };
+    let encryption = if args.no_tls { Encryption::Off } else { Encryption::AcrossMachines };
     let text = servers::new_config_text(&args.addresses, args.storage.unwrap_or_default(), encryption)?;
     servers::write_config(file, &(text + if args.paper { PAPER } else { "" }))?;
     // The new file can have an impossible value, such as a wrong host.
@@ -134,10 +126,7 @@ fn permit_staged_start(file: &Path, config: &ClusterConfig) -> Result<(), String
     if config.storage == StorageKind::Memory || !config.nodes.iter().all(Member::is_local) {
         return Ok(());
     }
-    let granted = config
-        .nodes
-        .iter()
-        .try_for_each(|node| Permission::of(file, node.id).grant());
+    let granted = config.nodes.iter().try_for_each(|node| Permission::of(file, node.id).grant());
     granted.map_err(|error| format!("the folder of {}: {error}", file.display()))
 }
 

@@ -74,9 +74,7 @@ pub(crate) fn edit(args: &EditArgs) -> Result<Exit, String> {
     let edits = edits::parse(&text).map_err(|error| format!("{error}\n{}", error.pointed_at(&text)))?;
     files::check_writable(&args.trace)?;
     let signals = Signals::listen()?;
-    let threads = rayon::ThreadPoolBuilder::new()
-        .num_threads(processors(args.jobs))
-        .build();
+    let threads = rayon::ThreadPoolBuilder::new().num_threads(processors(args.jobs)).build();
     let threads = threads.map_err(|error| format!("no thread can be started: {error}"))?;
 
     let began = Instant::now();
@@ -94,9 +92,8 @@ pub(crate) fn edit(args: &EditArgs) -> Result<Exit, String> {
         return Ok(signals.exit_code().map_or(Exit::Unknown, Exit::Interrupted));
     };
 
-    let saved = verdict
-        .finding()
-        .map(|found| file::write(&found.scenario).and_then(|bytes| files::write(&args.trace, &bytes)));
+    let saved =
+        verdict.finding().map(|found| file::write(&found.scenario).and_then(|bytes| files::write(&args.trace, &bytes)));
     if let Some(Err(why)) = &saved {
         out::warn(&format!("the run is not saved: {why}"));
     }
@@ -110,11 +107,7 @@ pub(crate) fn edit(args: &EditArgs) -> Result<Exit, String> {
         true => out::print_json(answer.to_json())?,
         false => out::print(&answer.to_text())?,
     }
-    Ok(if matches!(verdict, Verdict::NothingFound(_)) {
-        Exit::Clean
-    } else {
-        Exit::Violation
-    })
+    Ok(if matches!(verdict, Verdict::NothingFound(_)) { Exit::Clean } else { Exit::Violation })
 }
 
 fn progress_text(effort: &Effort<'_>) -> String {
@@ -124,10 +117,6 @@ fn progress_text(effort: &Effort<'_>) -> String {
         Way::Plays => "choosing leaders and messages",
         Way::Seeds => "trying random faults",
     };
-    let known = if effort.stall.is_some() {
-        "stuck; looking for harm, too: "
-    } else {
-        ""
-    };
+    let known = if effort.stall.is_some() { "stuck; looking for harm, too: " } else { "" };
     format!("{known}{work}, {:.0} %", 100.0 * effort.done)
 }

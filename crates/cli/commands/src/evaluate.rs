@@ -206,12 +206,7 @@ pub(crate) fn evaluate(args: &Evaluate, build: &Build) -> Result<Exit, String> {
     }
     let _lock = folder_lock::lock(&args.out, "an evaluation", "--out")?;
     prepare_folder(&args.out)?;
-    let mut runner = EvaluationRunner {
-        args,
-        signals: &signals,
-        lasts,
-        line: Line::new(),
-    };
+    let mut runner = EvaluationRunner { args, signals: &signals, lasts, line: Line::new() };
     let mut results = Vec::new();
     for (position, against) in args.against.iter().enumerate() {
         if args.against[..position].contains(against) {
@@ -246,21 +241,13 @@ pub(crate) fn evaluate(args: &Evaluate, build: &Build) -> Result<Exit, String> {
         is_interrupted: signals.received(),
         title,
         conditions,
-        turns: results
-            .iter()
-            .map(|results| results.series[0].turns.len() as u16)
-            .min()
-            .unwrap_or(0),
+        turns: results.iter().map(|results| results.series[0].turns.len() as u16).min().unwrap_or(0),
         seconds: lasts.as_secs_f64(),
         results,
     };
     write(&evaluation, &plan, &renderer, &args.out)?;
     let report = args.out.join("report.html");
-    out::print(&format!(
-        "{}\nThe report:  {}\n",
-        evaluation.summary(),
-        report.display()
-    ))?;
+    out::print(&format!("{}\nThe report:  {}\n", evaluation.summary(), report.display()))?;
     Ok(signals.exit_code().map_or(Exit::Clean, Exit::Interrupted))
 }
 
@@ -275,21 +262,11 @@ fn prepare_folder(folder: &Path) -> Result<(), String> {
         return Ok(());
     }
     let is_ours = |name: &str| OURS.contains(&name) || name.starts_with(".tmp");
-    let mut names = fs::read_dir(folder)
-        .map_err(failed)?
-        .flatten()
-        .map(|entry| entry.file_name());
+    let mut names = fs::read_dir(folder).map_err(failed)?.flatten().map(|entry| entry.file_name());
     if !names.all(|name| is_ours(&name.to_string_lossy())) {
-        return Err(format!(
-            "{} has other files: choose another folder with --out",
-            folder.display()
-        ));
+        return Err(format!("{} has other files: choose another folder with --out", folder.display()));
     }
-    for old in [RUNS, PLOTS]
-        .map(|name| folder.join(name))
-        .iter()
-        .filter(|old| old.exists())
-    {
+    for old in [RUNS, PLOTS].map(|name| folder.join(name)).iter().filter(|old| old.exists()) {
         fs::remove_dir_all(old).map_err(failed)?;
     }
     // The new report replaces all other files, but may lack this one.
@@ -355,9 +332,7 @@ mod tests {
         let printed = crate::help::wrap(EXAMPLES);
         assert_eq!(printed.trim_end(), EXAMPLES, "a line is too long");
         let file = printed.lines().skip_while(|line| !line.contains("[[scenario]]"));
-        let file: Vec<&str> = file
-            .take_while(|line| line.is_empty() || line.starts_with(' '))
-            .collect();
+        let file: Vec<&str> = file.take_while(|line| line.is_empty() || line.starts_with(' ')).collect();
         let plan = Plan::parse(file.join("\n").as_bytes()).unwrap();
         assert_eq!((plan.scenarios.len(), plan.highest_throughput.len()), (2, 1));
         for scenario in plan.scenarios {

@@ -74,13 +74,8 @@ fn to_text(explanation: &Explanation) -> String {
     for (part, took) in explanation.rounded_parts() {
         text += &format!("{took:>11}  {}\n", part.name);
     }
-    let changes = [
-        ("previous", explanation.previous_change),
-        ("next", explanation.next_change),
-    ];
-    let changes = changes
-        .into_iter()
-        .filter_map(|(name, at)| Some(format!("{name} change: {}", at?)));
+    let changes = [("previous", explanation.previous_change), ("next", explanation.next_change)];
+    let changes = changes.into_iter().filter_map(|(name, at)| Some(format!("{name} change: {}", at?)));
     let changes = changes.collect::<Vec<_>>().join("; ");
     if !changes.is_empty() {
         text += &format!("\n{changes}\n");

@@ -28,9 +28,7 @@ pub(crate) fn explore(args: &Explore) -> Result<Exit, String> {
         out::warn("a run to a violation will replace the file of --from; name another one with --trace");
     }
     let signals = Signals::listen()?;
-    let threads = rayon::ThreadPoolBuilder::new()
-        .num_threads(processors(args.jobs))
-        .build();
+    let threads = rayon::ThreadPoolBuilder::new().num_threads(processors(args.jobs)).build();
     let threads = threads.map_err(|error| format!("no thread can be started: {error}"))?;
 
     let began = Instant::now();
@@ -72,8 +70,5 @@ pub(crate) fn explore(args: &Explore) -> Result<Exit, String> {
 /// Saves the run to a violation, and lets the simulator's own checkers judge it.
 fn save(found: &Counterexample, args: &Explore) -> Saved {
     let written = file::write(&found.scenario).and_then(|bytes| files::write(&args.trace, &bytes));
-    Saved {
-        failure: written.err(),
-        confirmed: sim::run(&found.scenario, |_| true).violation,
-    }
+    Saved { failure: written.err(), confirmed: sim::run(&found.scenario, |_| true).violation }
 }

@@ -79,10 +79,7 @@ impl FromStr for To {
             "perfetto" => Ok(To::Perfetto),
             "tla" => Ok(To::Tla),
             "raft-events" => Ok(To::RaftEvents),
-            text => text
-                .parse()
-                .map(To::Text)
-                .map_err(|why: String| format!("{why}, perfetto, tla, raft-events")),
+            text => text.parse().map(To::Text).map_err(|why: String| format!("{why}, perfetto, tla, raft-events")),
         }
     }
 }
@@ -163,11 +160,7 @@ impl Source {
                     To::RaftEvents => run_with_changes,
                     _ => run_observed,
                 };
-                let outcome = run(
-                    scenario,
-                    |progress: Progress| goes_on_at(progress.now),
-                    |event| on_event(&event),
-                );
+                let outcome = run(scenario, |progress: Progress| goes_on_at(progress.now), |event| on_event(&event));
                 outcome.violation.is_some()
             }
             Source::Recorded(run) => {
@@ -229,10 +222,7 @@ pub(crate) fn export(args: &Export, page: &[u8]) -> Result<Exit, String> {
         return Ok(exit_of(is_violated, &signals));
     };
     if same_file::is_same_file(run, path).unwrap_or(false) {
-        return Err(format!(
-            "{} is the run itself: use another file for --out",
-            path.display()
-        ));
+        return Err(format!("{} is the run itself: use another file for --out", path.display()));
     }
     let mut file = Output::create(path)?;
     let (is_violated, written) = write(&mut file)?;

@@ -27,9 +27,7 @@ impl ExtensionFlags {
             line += &format!(" --features {}", list(&names(features)));
         }
         if let Some(priorities) = self.priorities {
-            let special = (1..)
-                .zip(priorities)
-                .filter(|(_, priority)| *priority != PRIORITY_DEFAULT);
+            let special = (1..).zip(priorities).filter(|(_, priority)| *priority != PRIORITY_DEFAULT);
             let pairs: Vec<String> = special.map(|(node, priority)| format!("{node}:{priority}")).collect();
             line += &format!(" --priorities {}", list(&pairs));
         }
@@ -39,20 +37,12 @@ impl ExtensionFlags {
 
 /// Returns the names of the features that are on.
 pub(crate) fn names(features: Features) -> Vec<String> {
-    Feature::ALL
-        .iter()
-        .filter(|feature| features.has(**feature))
-        .map(|feature| feature.name().to_owned())
-        .collect()
+    Feature::ALL.iter().filter(|feature| features.has(**feature)).map(|feature| feature.name().to_owned()).collect()
 }
 
 /// Joins words as the flags take them.
 pub(crate) fn list(words: &[String]) -> String {
-    if words.is_empty() {
-        "none".to_owned()
-    } else {
-        words.join(",")
-    }
+    if words.is_empty() { "none".to_owned() } else { words.join(",") }
 }
 
 /// Parses a list of features.
@@ -60,32 +50,24 @@ pub(crate) fn features(text: &str) -> Result<Features, String> {
     if text == "none" {
         return Ok(Features::NONE);
     }
-    text.split(',')
-        .map(str::trim)
-        .try_fold(Features::NONE, |features, word| {
-            let name = word.trim_prefix('-');
-            match Feature::ALL.iter().find(|feature| feature.name() == name) {
-                Some(feature) if name == word || features.has(*feature) => Ok(features.with(*feature, name == word)),
-                Some(_) => Err(format!(
-                    "{word} removes a feature that the list does not have before it: write all,{word}"
-                )),
-                None if word == "all" => Ok(Features::default()),
-                None => Err(format!(
-                    "there is no feature {name:?}: use all, none, or a list of {}",
-                    names(Features::default()).join(", ")
-                )),
-            }
-        })
+    text.split(',').map(str::trim).try_fold(Features::NONE, |features, word| {
+        let name = word.trim_prefix('-');
+        match Feature::ALL.iter().find(|feature| feature.name() == name) {
+            Some(feature) if name == word || features.has(*feature) => Ok(features.with(*feature, name == word)),
+            Some(_) => Err(format!("{word} removes a feature that the list does not have before it: write all,{word}")),
+            None if word == "all" => Ok(Features::default()),
+            None => Err(format!(
+                "there is no feature {name:?}: use all, none, or a list of {}",
+                names(Features::default()).join(", ")
+            )),
+        }
+    })
 }
 
 fn priorities(text: &str) -> Result<Priorities, String> {
     let mut all = [PRIORITY_DEFAULT; WORKERS_MAX];
     for pair in text.split(',').filter(|_| text != "none") {
-        match pair
-            .trim()
-            .split_once(':')
-            .map(|(node, priority)| (node.parse(), priority.parse()))
-        {
+        match pair.trim().split_once(':').map(|(node, priority)| (node.parse(), priority.parse())) {
             Some((Ok(node @ 1..=WORKERS_MAX), Ok(priority @ 0..=PRIORITY_MAX))) => all[node - 1] = priority,
             _ => {
                 return Err(format!(
@@ -103,33 +85,15 @@ mod tests {
 
     #[test]
     fn the_flags_are_read_and_written_again() {
-        let typed = |on, first| {
-            ExtensionFlags {
-                features: features(on).ok(),
-                priorities: priorities(first).ok(),
-            }
-            .typed()
-        };
+        let typed =
+            |on, first| ExtensionFlags { features: features(on).ok(), priorities: priorities(first).ok() }.typed();
         assert_eq!(typed("none", "none"), " --features none --priorities none");
         assert_eq!(
             typed("check_quorum,pre_vote", "15:0,1:90"),
             " --features pre_vote,check_quorum --priorities 1:90,15:0"
         );
-        assert_eq!(
-            features("all,-pre_vote"),
-            Ok(Features::default().with(Feature::PreVote, false))
-        );
-        for wrong in [
-            "",
-            "-pre_vote",
-            "-all",
-            "none,pre_vote",
-            "0:1",
-            "16:1",
-            "1:101",
-            "1",
-            "1:2,",
-        ] {
+        assert_eq!(features("all,-pre_vote"), Ok(Features::default().with(Feature::PreVote, false)));
+        for wrong in ["", "-pre_vote", "-all", "none,pre_vote", "0:1", "16:1", "1:101", "1", "1:2,"] {
             assert_eq!(typed(wrong, wrong), "", "{wrong}");
         }
     }

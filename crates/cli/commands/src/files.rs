@@ -46,10 +46,9 @@ impl Output {
         let Output { path, target } = self;
         let finished = match target {
             Target::Direct(mut file) => file.flush(),
-            Target::Temporary(file) => file
-                .as_file()
-                .sync_all()
-                .and_then(|()| file.persist(&path).map(drop).map_err(|error| error.error)),
+            Target::Temporary(file) => {
+                file.as_file().sync_all().and_then(|()| file.persist(&path).map(drop).map_err(|error| error.error))
+            }
         };
         finished.map_err(|error| format!("{} was not written: {error}", path.display()))
     }
@@ -78,9 +77,7 @@ impl Write for Output {
 pub(crate) fn write(path: &Path, bytes: &[u8]) -> Result<bool, String> {
     let mut output = Output::create(path)?;
     let is_readable = output.is_readable();
-    output
-        .write_all(bytes)
-        .map_err(|error| format!("{} was not written: {error}", path.display()))?;
+    output.write_all(bytes).map_err(|error| format!("{} was not written: {error}", path.display()))?;
     output.finish()?;
     Ok(is_readable)
 }
@@ -139,9 +136,7 @@ fn create(path: &Path) -> io::Result<Output> {
         _ => Path::new("."),
     };
     // `create_new` gives the file the usual permissions. Otherwise, `tempfile` would make it private. An error does not name the temporary file.
-    let file = tempfile::Builder::new()
-        .prefix(".ftq-")
-        .make_in(folder, |path| File::create_new(path))?;
+    let file = tempfile::Builder::new().prefix(".ftq-").make_in(folder, |path| File::create_new(path))?;
     if let Some(existing) = existing {
         file.as_file().set_permissions(existing.permissions())?;
     }

@@ -13,9 +13,7 @@ const INSTANT_MAX: f64 = 1e9;
 pub(crate) fn minutes(text: &str) -> Result<f64, String> {
     match text.parse() {
         Ok(minutes) if minutes > 0.0 && minutes <= MINUTES_MAX => Ok(minutes),
-        _ => Err(format!(
-            "use a number of minutes, more than 0 and at most {MINUTES_MAX}"
-        )),
+        _ => Err(format!("use a number of minutes, more than 0 and at most {MINUTES_MAX}")),
     }
 }
 

@@ -18,9 +18,7 @@ pub(crate) fn lock(folder: &Path, user: &str, flag: &str) -> Result<File, String
         Err(TryLockError::WouldBlock) => Err(format!(
             "the folder {} is in use: {user} already runs there{}. Stop it first, or choose another folder with {flag}",
             folder.display(),
-            os::lock_holder(folder)
-                .map(|pid| format!(", as process {pid}"))
-                .unwrap_or_default()
+            os::lock_holder(folder).map(|pid| format!(", as process {pid}")).unwrap_or_default()
         )),
         Err(TryLockError::Error(error)) => Err(failed(error)),
     }

@@ -87,18 +87,10 @@ impl Fuzz {
     /// only expected if the seeds draw everything.
     fn uncovered(&self, coverage: &Coverage) -> Vec<&'static str> {
         let flags = self.extensions;
-        let kinds = self
-            .faults
-            .unwrap_or_else(FaultKinds::all)
-            .possible_with(flags.features.unwrap_or_default());
+        let kinds = self.faults.unwrap_or_else(FaultKinds::all).possible_with(flags.features.unwrap_or_default());
         let draws_all = self.faults.is_none() && flags.features.is_none() && flags.priorities.is_none();
         let unused = coverage.of_extensions().filter(|(_, count)| draws_all && *count == 0);
-        coverage
-            .lacking(kinds)
-            .into_iter()
-            .map(FaultKind::name)
-            .chain(unused.map(|(name, _)| name))
-            .collect()
+        coverage.lacking(kinds).into_iter().map(FaultKind::name).chain(unused.map(|(name, _)| name)).collect()
     }
 
     /// Returns the seeds of this machine's part.
@@ -136,11 +128,7 @@ pub(crate) fn fuzz(args: &Fuzz) -> Result<Exit, String> {
     let found = totals.failure.as_ref().and_then(|failure| {
         let violation = failure.outcome.violation.as_ref()?;
         let saved = save(failure, violation, &args.trace, &signals);
-        Some(Found {
-            failure,
-            violation,
-            saved,
-        })
+        Some(Found { failure, violation, saved })
     });
     report(args, &totals, found.as_ref(), wall_seconds, &signals)
 }
@@ -209,11 +197,7 @@ impl Found<'_> {
             counted(faults as u64, "fault"),
             counted(operations as u64, "operation"),
             seconds,
-            if shrunk.tries == 1 {
-                "1 try".to_owned()
-            } else {
-                format!("{} tries", shrunk.tries)
-            },
+            if shrunk.tries == 1 { "1 try".to_owned() } else { format!("{} tries", shrunk.tries) },
         );
         if let Some(what) = stopped_by {
             line.push_str(&format!("; {what} stopped the reduction"));
@@ -229,10 +213,7 @@ impl Found<'_> {
 
     /// Returns the command that repeats the original run from its seed.
     fn sim_command(&self, args: &Fuzz) -> String {
-        let mut line = format!(
-            "ftq sim --seed {} --seconds {}",
-            self.failure.scenario.settings.seed, args.seconds
-        );
+        let mut line = format!("ftq sim --seed {} --seconds {}", self.failure.scenario.settings.seed, args.seconds);
         if let Some(faults) = args.faults {
             line.push_str(&format!(" --faults {faults}"));
         }
@@ -292,16 +273,12 @@ fn look_command(path: &Path) -> String {
 
 /// Returns how often each kind of fault, and then each extension, took effect.
 fn counts(coverage: &Coverage) -> impl Iterator<Item = (&'static str, u64)> {
-    FaultKind::ALL
-        .iter()
-        .map(|kind| (kind.name(), coverage.of(*kind)))
-        .chain(coverage.of_extensions())
+    FaultKind::ALL.iter().map(|kind| (kind.name(), coverage.of(*kind))).chain(coverage.of_extensions())
 }
 
 fn to_json(args: &Fuzz, totals: &Totals, wall_seconds: f64, uncovered: &[&str]) -> Value {
-    let coverage: serde_json::Map<_, _> = counts(&totals.coverage)
-        .map(|(name, count)| (name.to_owned(), count.into()))
-        .collect();
+    let coverage: serde_json::Map<_, _> =
+        counts(&totals.coverage).map(|(name, count)| (name.to_owned(), count.into())).collect();
     json!({
         "seeds": args.seeds().unwrap_or(args.seeds).to_string(),
         "part_of": args.part.map(|_| args.seeds.to_string()),
@@ -333,10 +310,7 @@ fn to_text(args: &Fuzz, totals: &Totals, found: Option<&Found<'_>>, wall_seconds
         totals.virtual_us as f64 / 1e6,
         counted(totals.events, "event"),
     );
-    text.push_str(&format!(
-        "{}\n{}\n{}\n",
-        totals.service, totals.leader_time, totals.commit_times
-    ));
+    text.push_str(&format!("{}\n{}\n{}\n", totals.service, totals.leader_time, totals.commit_times));
     // The counts show what a clean result is worth. Above a violation, they would only hide it.
     if found.is_none() {
         for (name, count) in counts(&totals.coverage) {
@@ -350,11 +324,7 @@ fn to_text(args: &Fuzz, totals: &Totals, found: Option<&Found<'_>>, wall_seconds
             found.repeat(args),
             found.saved.reduced.as_deref().map(look_command).unwrap_or_default(),
             found.failure.scenario.settings.seed,
-            found
-                .saved
-                .original
-                .as_deref()
-                .map_or_else(|| found.sim_command(args), replay_command),
+            found.saved.original.as_deref().map_or_else(|| found.sim_command(args), replay_command),
             found.violation,
         )),
         None if totals.unjudged > 0 => text.push_str(&format!(

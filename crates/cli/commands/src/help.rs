@@ -23,15 +23,9 @@ pub(crate) fn with_groups(ftq: clap::Command) -> clap::Command {
         if let Some((_, heading)) = GROUPS.iter().find(|(first, _)| *first == command.get_name()) {
             list += &format!("\n{heading}:\n");
         }
-        list += &format!(
-            "  {:<11}  {}\n",
-            command.get_name(),
-            command.get_about().cloned().unwrap_or_default()
-        );
+        list += &format!("  {:<11}  {}\n", command.get_name(), command.get_about().cloned().unwrap_or_default());
     }
-    ftq.help_template(format!(
-        "{{about}}\n\n{{usage-heading}} {{usage}}\n{list}\nOptions:\n{{options}}{{after-help}}"
-    ))
+    ftq.help_template(format!("{{about}}\n\n{{usage-heading}} {{usage}}\n{list}\nOptions:\n{{options}}{{after-help}}"))
 }
 
 /// Returns a help text with all faults after it.
@@ -42,22 +36,14 @@ pub(crate) fn with_faults(help: &str) -> String {
 
 /// Returns the help text with all rules.
 pub(crate) fn rules() -> String {
-    let lines = Rule::ALL
-        .iter()
-        .map(|rule| described(&format!("{} ({})", rule.name(), rule.source()), rule.meaning()));
-    format!(
-        "Rules, with their sources:\n{}\nExample:\n  ftq ablations --rule vote_once",
-        String::from_iter(lines)
-    )
+    let lines = Rule::ALL.iter().map(|rule| described(&format!("{} ({})", rule.name(), rule.source()), rule.meaning()));
+    format!("Rules, with their sources:\n{}\nExample:\n  ftq ablations --rule vote_once", String::from_iter(lines))
 }
 
 /// Returns a name with its meaning below it. The lines also fit the manual page, which indents them.
 fn described(name: &str, meaning: &str) -> String {
     const INDENTATION_OF_MAN: usize = 8;
-    format!(
-        "  {name}\n{}",
-        wrap_line(&format!("      {meaning}"), WIDTH - INDENTATION_OF_MAN)
-    )
+    format!("  {name}\n{}", wrap_line(&format!("      {meaning}"), WIDTH - INDENTATION_OF_MAN))
 }
 
 /// Wraps the long lines of a help text. If a line has a description after a flag or a command, it continues below the description.
@@ -108,18 +94,8 @@ mod tests {
         let (few, many) = (["word"; 4].join(" "), ["word"; 16].join(" "));
         assert_eq!(lines[..3], [many.as_str(), few.as_str(), ""]);
         let (first, rest) = (["word"; 14].join(" "), ["word"; 6].join(" "));
-        assert_eq!(
-            lines[3..5],
-            [format!("  --flag   {first}"), format!("           {rest}")]
-        );
+        assert_eq!(lines[3..5], [format!("  --flag   {first}"), format!("           {rest}")]);
         let (first, rest) = (["word"; 15].join(" "), ["word"; 5].join(" "));
-        assert_eq!(
-            lines[5..],
-            [
-                format!("    {first}"),
-                format!("    {rest}"),
-                "  short  line".to_owned()
-            ]
-        );
+        assert_eq!(lines[5..], [format!("    {first}"), format!("    {rest}"), "  short  line".to_owned()]);
     }
 }

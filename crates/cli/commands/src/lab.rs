@@ -89,9 +89,7 @@ impl Tally {
     fn path(&mut self, name: &str) -> Result<PathBuf, String> {
         let folder = match self.folder.take() {
             Some(folder) => folder,
-            None => TempDir::with_prefix("ftq-lab-")
-                .map_err(|error| error.to_string())?
-                .keep(),
+            None => TempDir::with_prefix("ftq-lab-").map_err(|error| error.to_string())?.keep(),
         };
         Ok(self.folder.insert(folder).join(name))
     }
@@ -101,16 +99,11 @@ impl Tally {
         let answer = Answer::of(test)?;
         let outcome = answer.outcome();
         let mut run = Vec::new();
-        test.records
-            .iter()
-            .try_for_each(|record| record.write(&mut run))
-            .map_err(|error| error.to_string())?;
+        test.records.iter().try_for_each(|record| record.write(&mut run)).map_err(|error| error.to_string())?;
         // With -count, a later run of a test must not replace one that has gone wrong.
         let number = self.wrong.get(&test.name).map(|count| format!("-{}", count + 1));
         let name = format!("{}{}.jsonl", test.name, number.unwrap_or_default());
-        let path = (outcome.goes_wrong() || args.out.is_some())
-            .then(|| self.path(&name))
-            .transpose()?;
+        let path = (outcome.goes_wrong() || args.out.is_some()).then(|| self.path(&name)).transpose()?;
         if let Some(path) = &path {
             files::write(path, &run)?;
         }
@@ -132,38 +125,22 @@ impl Tally {
             .is_none_or(|shown| shown.outcome < outcome || (shown.outcome, outcome) == (Outcome::Ok, Outcome::Ok))
         {
             let (path, name) = (path.unwrap_or_else(|| name.into()), test.name.clone());
-            self.shown = Some(Shown {
-                outcome,
-                name,
-                path,
-                run,
-            });
+            self.shown = Some(Shown { outcome, name, path, run });
         }
         Ok(())
     }
 
     /// Prints the result, and serves the page if that is wanted.
     fn show(self, output: &Output, page: &[u8]) -> Result<Exit, String> {
-        let Some(Shown {
-            name,
-            path,
-            run,
-            outcome,
-        }) = self.shown
-        else {
+        let Some(Shown { name, path, run, outcome }) = self.shown else {
             return Ok(Exit::Clean);
         };
         if outcome == Outcome::Unseen {
             return Err("no RPC was recorded, so nothing is judged. The tests start no node, or Go has compiled them without the tap: look at `go env GOFLAGS`".to_owned());
         }
         let mut saved = Files::default();
-        saved
-            .add(&path.file_name().unwrap_or_default().to_string_lossy(), run)
-            .map_err(|why| why.to_string())?;
-        let (wrong, all) = (
-            self.wrong.values().sum::<u32>(),
-            out::counted(self.tests.len() as u64, "test"),
-        );
+        saved.add(&path.file_name().unwrap_or_default().to_string_lossy(), run).map_err(|why| why.to_string())?;
+        let (wrong, all) = (self.wrong.values().sum::<u32>(), out::counted(self.tests.len() as u64, "test"));
         let exit = if wrong == 0 { Exit::Clean } else { Exit::Violation };
         if output.json {
             out::print_json(json!({ "tests": self.tests }))?;
@@ -174,11 +151,7 @@ impl Tally {
                 unseen.unwrap_or_default()
             ))?;
         } else {
-            let (run, log, name) = (
-                out::quoted(&path),
-                out::quoted(&path.with_file_name(LOG)),
-                printable(&name),
-            );
+            let (run, log, name) = (out::quoted(&path), out::quoted(&path.with_file_name(LOG)), printable(&name));
             out::print(&format!(
                 "\n{wrong} of {all} went wrong. Begin with {name}.\nWatch this test:  ftq check {run} --open\nYour debug lines: {log}\n"
             ))?;
@@ -204,10 +177,7 @@ pub(crate) fn lab(args: &LabArgs, page: &[u8]) -> Result<Exit, String> {
         fs::create_dir_all(folder).map_err(|error| format!("{}: {error}", folder.display()))?;
         files::check_writable(&folder.join(LOG))?;
     }
-    let mut tally = Tally {
-        folder: args.out.clone(),
-        ..Tally::default()
-    };
+    let mut tally = Tally { folder: args.out.clone(), ..Tally::default() };
     let (signals, mut line) = (Signals::listen()?, Line::new());
     for round in 1..=args.rounds {
         let mut added = Ok(());

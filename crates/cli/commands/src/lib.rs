@@ -182,10 +182,6 @@ fn print_json_error(why: &str) {
 /// Returns the error itself as one line, without the usage that follows.
 fn first_paragraph(text: &str) -> String {
     let text = text.trim_prefix("error: ");
-    let lines: Vec<&str> = text
-        .lines()
-        .map(str::trim)
-        .take_while(|line| !line.is_empty())
-        .collect();
+    let lines: Vec<&str> = text.lines().map(str::trim).take_while(|line| !line.is_empty()).collect();
     lines.join(" ")
 }

@@ -65,11 +65,7 @@ fn with_files(script: &str, ftq: &Command) -> String {
         let mut hints = command.get_positionals().map(|arg| arg.get_value_hint());
         hints.any(|hint| hint == ValueHint::FilePath)
     };
-    let commands: Vec<&str> = ftq
-        .get_subcommands()
-        .filter(takes_file)
-        .map(Command::get_name)
-        .collect();
+    let commands: Vec<&str> = ftq.get_subcommands().filter(takes_file).map(Command::get_name).collect();
     let script = script.replace("complete -F _ftq ", "complete -F _ftq_with_files ");
     format!(
         r#"{script}

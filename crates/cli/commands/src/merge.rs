@@ -71,10 +71,7 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
             // Collected logs also have lines of other programs.
             if line.trim_start().starts_with('{') {
                 let part: PartReport = serde_json::from_str(line).map_err(|error| {
-                    format!(
-                        "{}, line {number} is not the output of `ftq fuzz --json`: {error}",
-                        file.display()
-                    )
+                    format!("{}, line {number} is not the output of `ftq fuzz --json`: {error}", file.display())
                 })?;
                 parts.push((part.seeds()?, part));
             }
@@ -84,43 +81,26 @@ pub(crate) fn merge(args: &Merge) -> Result<Exit, String> {
     let (Some((first, _)), Some((last, _))) = (parts.first(), parts.last()) else {
         return Err("the input has no results: use the output of `ftq fuzz --json`".to_owned());
     };
-    let all = SeedRange {
-        first: first.first,
-        last: last.last,
-    };
+    let all = SeedRange { first: first.first, last: last.last };
     for pair in parts.windows(2) {
         let [(one, _), (next, _)] = pair else { continue };
         if one.last.checked_add(1) != Some(next.first) {
-            let what = if next.first <= one.last {
-                "overlap"
-            } else {
-                "are not next to each other"
-            };
-            return Err(format!(
-                "the parts {one} and {next} {what}: a part is there twice, or missing"
-            ));
+            let what = if next.first <= one.last { "overlap" } else { "are not next to each other" };
+            return Err(format!("the parts {one} and {next} {what}: a part is there twice, or missing"));
         }
     }
     if let Some(whole) = parts[0].1.part_of.as_ref().filter(|whole| **whole != all.to_string()) {
-        return Err(format!(
-            "the parts are only the seeds {all} of {whole}: a part is missing"
-        ));
+        return Err(format!("the parts are only the seeds {all} of {whole}: a part is missing"));
     }
     let sum = |of: fn(&PartReport) -> u64| parts.iter().map(|(_, part)| of(part)).sum::<u64>();
-    let (runs, events, unjudged) = (
-        sum(|part| part.runs),
-        sum(|part| part.events),
-        sum(|part| part.unjudged),
-    );
+    let (runs, events, unjudged) = (sum(|part| part.runs), sum(|part| part.events), sum(|part| part.unjudged));
     // The sum of whole microseconds is exactly the time of one machine that runs all seeds.
     let virtual_us = sum(|part| (part.virtual_seconds * 1e6).round() as u64);
     let virtual_seconds = virtual_us as f64 / 1e6;
     let mut leader_time = LeaderTime::default();
     parts.iter().for_each(|(_, part)| leader_time.add(part.leader_time));
     let mut commit_times = CommitTimes::default();
-    parts
-        .iter()
-        .for_each(|(_, part)| commit_times.merge(&part.runs_by_commit_ms));
+    parts.iter().for_each(|(_, part)| commit_times.merge(&part.runs_by_commit_ms));
     let mut coverage: BTreeMap<&str, u64> = BTreeMap::new();
     for (kind, count) in parts.iter().flat_map(|(_, part)| &part.coverage) {
         *coverage.entry(kind).or_default() += count;

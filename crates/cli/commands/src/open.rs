@@ -88,10 +88,7 @@ pub(crate) fn serve(
         Some(Offer::Run(file)) => (format!("#open={}", page_server::SAVED_RUN), Some(file)),
         Some(Offer::Logs(bytes)) => {
             let name = "logs".to_owned();
-            (
-                format!("#check={}", page_server::SAVED_RUN),
-                Some(SavedRun { name, bytes }),
-            )
+            (format!("#check={}", page_server::SAVED_RUN), Some(SavedRun { name, bytes }))
         }
         None => (String::new(), None),
     };
@@ -131,31 +128,18 @@ fn read(run: &str) -> Result<Offer, String> {
 fn read_file(path: &Path) -> Result<Offer, String> {
     let bytes = files::read(path, FILE_BYTES_MAX).map_err(|error| error.to_string())?;
     if bytes.len() > FILE_BYTES_MAX {
-        return Err(format!(
-            "the file is longer than a run can be (at most {FILE_BYTES_MAX} bytes)"
-        ));
+        return Err(format!("the file is longer than a run can be (at most {FILE_BYTES_MAX} bytes)"));
     }
     if BEGINNINGS.iter().any(|beginning| beginning.starts_with(&bytes)) {
-        return Err(format!(
-            "the file is incomplete: it has only {}",
-            out::counted(bytes.len() as u64, "byte")
-        ));
+        return Err(format!("the file is incomplete: it has only {}", out::counted(bytes.len() as u64, "byte")));
     }
     if BEGINNINGS.iter().any(|beginning| bytes.starts_with(beginning)) {
         check_run(&bytes)?;
-        let name = path
-            .file_name()
-            .unwrap_or(path.as_os_str())
-            .to_string_lossy()
-            .into_owned();
+        let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         return Ok(Offer::Run(SavedRun { name, bytes }));
     }
     // A saved link is ASCII, or UTF-16, which becomes ASCII without its zeros.
-    let text: String = bytes
-        .iter()
-        .filter(|byte| **byte != 0)
-        .map(|byte| char::from(*byte))
-        .collect();
+    let text: String = bytes.iter().filter(|byte| **byte != 0).map(|byte| char::from(*byte)).collect();
     let link = find_link(&text);
     link.ok_or("this is not a run: use a .ftq or .ftqr file, or a link that the page made. For the logs of another Raft, use `ftq check --open`")?
         .map(Offer::Link)
@@ -216,9 +200,7 @@ fn opens(link: &str) -> bool {
     recorder.open_link(link);
     recorder.frame(0.0);
     let messages = recorder.recording.take_out();
-    messages
-        .iter()
-        .any(|message| matches!(message, FromRecorder::Shown(Some(_))))
+    messages.iter().any(|message| matches!(message, FromRecorder::Shown(Some(_))))
 }
 
 #[cfg(test)]
@@ -235,11 +217,7 @@ mod tests {
 
     /// Returns the text in lines of 76 letters, with `end` after each line except the last.
     fn wrapped(text: &str, end: &str) -> String {
-        let lines: Vec<&str> = text
-            .as_bytes()
-            .chunks(76)
-            .map(|line| std::str::from_utf8(line).unwrap())
-            .collect();
+        let lines: Vec<&str> = text.as_bytes().chunks(76).map(|line| std::str::from_utf8(line).unwrap()).collect();
         lines.join(end)
     }
 

@@ -88,22 +88,14 @@ pub(crate) fn counted(count: impl Into<u64>, name: &str) -> String {
 
 /// Returns a duration as text: in milliseconds below a second, else in seconds.
 pub(crate) fn span(span: Duration) -> String {
-    if span.0 < 1_000_000 {
-        format!("{:.0} ms", span.as_millis_f64())
-    } else {
-        format!("{:.1} s", span.0 as f64 / 1e6)
-    }
+    if span.0 < 1_000_000 { format!("{:.0} ms", span.as_millis_f64()) } else { format!("{:.1} s", span.0 as f64 / 1e6) }
 }
 
 /// Returns a path as it must be written in a command line that a person copies into a shell.
 pub(crate) fn quoted(path: &Path) -> String {
     let path = path.to_string_lossy();
     // Without `./`, the command would take such a name for a flag.
-    let path = if path.starts_with('-') {
-        format!("./{path}")
-    } else {
-        path.into_owned()
-    };
+    let path = if path.starts_with('-') { format!("./{path}") } else { path.into_owned() };
     os::quote(&path)
 }
 
@@ -127,14 +119,8 @@ mod tests {
 
     #[test]
     fn counts_and_durations_read_well() {
-        assert_eq!(
-            [0_u64, 1, 2].map(|count| counted(count, "node")),
-            ["0 nodes", "1 node", "2 nodes"]
-        );
-        assert_eq!(
-            [31_000, 999_000, 1_000_000].map(|us| span(Duration(us))),
-            ["31 ms", "999 ms", "1.0 s"]
-        );
+        assert_eq!([0_u64, 1, 2].map(|count| counted(count, "node")), ["0 nodes", "1 node", "2 nodes"]);
+        assert_eq!([31_000, 999_000, 1_000_000].map(|us| span(Duration(us))), ["31 ms", "999 ms", "1.0 s"]);
     }
 
     #[test]

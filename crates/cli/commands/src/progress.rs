@@ -16,10 +16,7 @@ pub(crate) struct Line {
 
 impl Line {
     pub(crate) fn new() -> Line {
-        Line {
-            is_terminal: stderr().is_terminal() && os::enable_escape_codes(),
-            shown: None,
-        }
+        Line { is_terminal: stderr().is_terminal() && os::enable_escape_codes(), shown: None }
     }
 
     /// Updates the line, but not more often than [`EVERY`]. `text` is only called for an update.

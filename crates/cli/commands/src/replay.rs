@@ -130,11 +130,7 @@ fn print_state_at(args: &Replay, scenario: &Scenario, at: Instant, signals: &Sig
     let (world, outcome) = run_up_to(scenario, at, |_| !signals.received());
     let is_over = world.now() < at && outcome.violation.is_none() && !signals.received();
     if is_over {
-        return Err(format!(
-            "{}: the run ends at {}. Use an earlier time for --at",
-            args.file.display(),
-            world.now()
-        ));
+        return Err(format!("{}: the run ends at {}. Use an earlier time for --at", args.file.display(), world.now()));
     }
     let nodes: Vec<_> = world.nodes().map(|node| node.describe(world.now())).collect();
     if args.json {

@@ -85,10 +85,7 @@ impl SavedFailure {
             Ok(outcome) if outcome.violation.as_ref() == Some(&self.violation) => self.trace_hash = outcome.trace_hash,
             Ok(outcome) => self.notes.push(format!(
                 "the saved run had another result when it was repeated ({}): this is a bug in ftq",
-                outcome
-                    .violation
-                    .map_or("no guarantee was violated".to_owned(), |violation| violation
-                        .to_string())
+                outcome.violation.map_or("no guarantee was violated".to_owned(), |violation| violation.to_string())
             )),
             Err(why) => self.notes.push(why),
         }
@@ -132,11 +129,8 @@ fn shrink_within_limits(
     };
     let mut line = Line::new();
     while !thread.is_finished() {
-        let stopped_by = if signals.received() {
-            Some("a signal")
-        } else {
-            (started.elapsed() > SHRINK_MAX).then_some("the clock")
-        };
+        let stopped_by =
+            if signals.received() { Some("a signal") } else { (started.elapsed() > SHRINK_MAX).then_some("the clock") };
         if stopped_by.is_some() {
             stops.store(true, Ordering::Relaxed);
             return (best_now(), stopped_by);

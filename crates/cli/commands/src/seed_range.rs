@@ -34,10 +34,7 @@ impl SeedRange {
             return Err(format!("{self} has fewer seeds than parts"));
         }
         // Both lie within the range, so they fit.
-        Ok(SeedRange {
-            first: first as u64,
-            last: (until - 1) as u64,
-        })
+        Ok(SeedRange { first: first as u64, last: (until - 1) as u64 })
     }
 }
 
@@ -85,12 +82,8 @@ impl FromStr for RangePart {
     type Err = String;
 
     fn from_str(text: &str) -> Result<RangePart, String> {
-        let numbers = text
-            .split_once('/')
-            .and_then(|(number, of)| Some((number.parse().ok()?, of.parse().ok()?)));
-        let part = numbers
-            .filter(|(number, of)| number < of)
-            .map(|(number, of)| RangePart { number, of });
+        let numbers = text.split_once('/').and_then(|(number, of)| Some((number.parse().ok()?, of.parse().ok()?)));
+        let part = numbers.filter(|(number, of)| number < of).map(|(number, of)| RangePart { number, of });
         part.ok_or_else(|| format!("{text:?} is not a part: write 0/8 for the first of eight, and 7/8 for the last"))
     }
 }
@@ -108,13 +101,7 @@ mod tests {
             assert_eq!((parts[0].first, parts[6].last), (all.first, all.last));
             assert!(parts.windows(2).all(|pair| pair[0].last + 1 == pair[1].first));
         }
-        assert!(
-            "0..3"
-                .parse::<SeedRange>()
-                .unwrap()
-                .part("0/8".parse().unwrap())
-                .is_err()
-        );
+        assert!("0..3".parse::<SeedRange>().unwrap().part("0/8".parse().unwrap()).is_err());
         for wrong in ["", "8/8", "1", "a/2", "1/0"] {
             assert!(wrong.parse::<RangePart>().is_err(), "{wrong:?}");
         }
@@ -130,17 +117,7 @@ mod tests {
             assert_eq!(read(text).unwrap().to_string(), text);
         }
         assert_eq!(read("0..=18446744073709551615").map(SeedRange::count), Ok(1 << 64));
-        for wrong in [
-            "",
-            "7",
-            "3..3",
-            "0..0",
-            "4..=3",
-            "0..==3",
-            "..",
-            "..=3",
-            "0..18446744073709551616",
-        ] {
+        for wrong in ["", "7", "3..3", "0..0", "4..=3", "0..==3", "..", "..=3", "0..18446744073709551616"] {
             assert!(read(wrong).is_err(), "{wrong:?}");
         }
     }

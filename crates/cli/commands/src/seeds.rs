@@ -166,21 +166,13 @@ impl Shared {
         let mut results = self.results();
         let is_over = self.stops.load(Ordering::Relaxed) || self.starts_no_more.load(Ordering::Relaxed);
         // Seeds start in rising order. So when one has failed, all lower ones have already started.
-        if is_over || results.totals.failure.is_some() {
-            None
-        } else {
-            results.left.next()
-        }
+        if is_over || results.totals.failure.is_some() { None } else { results.left.next() }
     }
 
     /// Adds a finished run to the results.
     fn add(&self, seed: u64, scenario: Scenario, outcome: RunOutcome) {
         let mut results = self.results();
-        let failed = results
-            .totals
-            .failure
-            .as_ref()
-            .map(|failure| failure.scenario.settings.seed);
+        let failed = results.totals.failure.as_ref().map(|failure| failure.scenario.settings.seed);
         if outcome.violation.is_some() && failed.is_none_or(|failed| seed < failed) {
             self.lowest_failure.store(seed, Ordering::Relaxed);
             let outcome = outcome.clone();
@@ -208,11 +200,7 @@ impl Results {
 
     /// Adds the finished runs that still wait for a lower seed, when no more runs will finish.
     fn add_remaining(&mut self) {
-        let failed = self
-            .totals
-            .failure
-            .as_ref()
-            .map(|failure| failure.scenario.settings.seed);
+        let failed = self.totals.failure.as_ref().map(|failure| failure.scenario.settings.seed);
         for (seed, outcome) in std::mem::take(&mut self.waiting) {
             if failed.is_none_or(|failed| seed <= failed) {
                 self.totals.add(seed, &outcome);
@@ -229,11 +217,8 @@ mod tests {
     use super::*;
 
     fn found(jobs: usize) -> Totals {
-        let options = ScenarioOptions {
-            seconds: Some(5),
-            ablate: Some(Rule::PersistVote),
-            ..ScenarioOptions::default()
-        };
+        let options =
+            ScenarioOptions { seconds: Some(5), ablate: Some(Rule::PersistVote), ..ScenarioOptions::default() };
         let seeds = SeedRange { first: 0, last: 199 };
         run_all(seeds, options, jobs, None, &Signals::default(), |_| ()).unwrap()
     }

@@ -126,11 +126,7 @@ pub(crate) fn node(args: &Node) -> Result<Exit, String> {
     let stop = PlannedStop::default();
     let planned = stop.clone();
     signals::prepare_and_exit_on_signal(move || planned.finish())?;
-    output::start(if args.log_format == "json" {
-        Log::Json
-    } else {
-        Log::Text
-    })?;
+    output::start(if args.log_format == "json" { Log::Json } else { Log::Text })?;
     if args.join.is_none() {
         let exists = args.config.check_exists();
         exists.map_err(|why| format!("{why}. To start nodes one by one, begin with `ftq configure --help`"))?;
@@ -143,25 +139,14 @@ pub(crate) fn node(args: &Node) -> Result<Exit, String> {
         join: args.join.clone().map(|contact| Join {
             contact,
             advertise: args.advertise.clone(),
-            entrance: Entrance {
-                secret_file: args.secret_file.clone(),
-                no_tls: args.no_tls,
-            },
-            goal: if args.learner {
-                Standing::Learner
-            } else {
-                Standing::Voter
-            },
+            entrance: Entrance { secret_file: args.secret_file.clone(), no_tls: args.no_tls },
+            goal: if args.learner { Standing::Learner } else { Standing::Voter },
             priority: args.priority,
         }),
         is_new: args.new,
         never_founds: args.never_found,
         listen: args.listen,
-        supervised: args.supervised.map(|boot| Supervised {
-            boot,
-            waits: args.waits,
-            is_recorded: args.taped,
-        }),
+        supervised: args.supervised.map(|boot| Supervised { boot, waits: args.waits, is_recorded: args.taped }),
     };
     process::run(&options, &stop).map(|()| Exit::Clean)
 }
@@ -183,9 +168,7 @@ impl WhichNode {
             return Ok(self.id.map(NodeId));
         }
         let name = system::name()?;
-        let digits = name
-            .rfind(|letter: char| !letter.is_ascii_digit())
-            .map_or(name.as_str(), |at| &name[at + 1..]);
+        let digits = name.rfind(|letter: char| !letter.is_ascii_digit()).map_or(name.as_str(), |at| &name[at + 1..]);
         let id = digits.parse().map(|id| Some(NodeId(id)));
         id.map_err(|_| format!("the name of this machine, {name:?}, does not end in the number of a node: use --id N"))
     }
@@ -221,11 +204,7 @@ pub(crate) fn health(args: &Health) -> Result<Exit, String> {
         _ => return Err("name the node with --id N".to_owned()),
     };
     cluster_client::check_node(&config, id).map_err(|why| {
-        let data = args
-            .data
-            .folder
-            .as_deref()
-            .map(|folder| format!(" --data {}", out::quoted(folder)));
+        let data = args.data.folder.as_deref().map(|folder| format!(" --data {}", out::quoted(folder)));
         format!(
             "{id} does not accept clients: {why}. If it does not run, start it:  {}{}",
             start_command(&args.config.file, id),
@@ -339,10 +318,7 @@ pub(crate) fn page(args: &Page, packed: &[u8]) -> Result<Exit, String> {
     let signals = Signals::listen_as_server()?;
     output::start(Log::Off)?;
     let config = args.config.read()?;
-    let start = RemoteStart {
-        config: args.config.file.clone(),
-        command: args.start_with.clone(),
-    };
+    let start = RemoteStart { config: args.config.file.clone(), command: args.start_with.clone() };
     let address = page_server::serve(
         &page_files::find(args.site.as_deref(), packed)?,
         args.listen,

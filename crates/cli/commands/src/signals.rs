@@ -112,10 +112,7 @@ impl OperationSignals {
     /// # Errors
     /// The system does not allow it.
     pub(crate) fn listen() -> Result<OperationSignals, String> {
-        let signals = OperationSignals {
-            is_idle: Arc::new(AtomicBool::new(true)),
-            received: Arc::default(),
-        };
+        let signals = OperationSignals { is_idle: Arc::new(AtomicBool::new(true)), received: Arc::default() };
         for &signal in all_ending().iter().filter(|signal| !is_ignored(**signal)) {
             flag::register_conditional_default(signal, signals.is_idle.clone())
                 .and_then(|_| flag::register_usize(signal, signals.received.clone(), signal as usize))
@@ -203,10 +200,7 @@ fn on_hangup(end: impl FnOnce(i32) + Send + 'static) -> Result<(), String> {
         (has_terminal(), received.load(Ordering::Relaxed))
     });
     let watch = thread::Builder::new().name("terminal".to_owned());
-    watch
-        .spawn(move || is_hung_up(polls).then(|| end(signal)))
-        .map(drop)
-        .map_err(failed)
+    watch.spawn(move || is_hung_up(polls).then(|| end(signal))).map(drop).map_err(failed)
 }
 
 /// Reports whether SIGHUP arrives with the terminal or soon after it. Each poll says whether there is a terminal, and whether the signal has arrived.

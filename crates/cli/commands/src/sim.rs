@@ -143,13 +143,7 @@ pub(crate) fn sim(args: &Sim) -> Result<Exit, String> {
     let mut memory = Memory::default();
     let outcome = run(&scenario, |progress| {
         memory.measure(progress, scenario.settings.duration.0);
-        line.update(|| {
-            format!(
-                "{:.0} s of virtual time, {} events",
-                progress.now.0 as f64 / 1e6,
-                progress.events
-            )
-        });
+        line.update(|| format!("{:.0} s of virtual time, {} events", progress.now.0 as f64 / 1e6, progress.events));
         !signals.received()
     });
     line.clear();
@@ -272,11 +266,7 @@ pub(crate) fn to_text(scenario: &Scenario, outcome: &RunOutcome, wall_seconds: f
         outcome.trace_hash,
         outcome.state_hash,
     ));
-    text.push_str(&format!(
-        "features: {}\n{}\n",
-        list(&names(scenario.settings.features)),
-        outcome.leader_time
-    ));
+    text.push_str(&format!("features: {}\n{}\n", list(&names(scenario.settings.features)), outcome.leader_time));
     if let Some(time) = outcome.commit_time {
         let mut times = sim::CommitTimes::default();
         times.add(time);
@@ -314,10 +304,7 @@ mod tests {
     use super::*;
 
     fn text(change: impl FnOnce(&mut RunOutcome)) -> String {
-        let options = ScenarioOptions {
-            seconds: Some(2),
-            ..ScenarioOptions::default()
-        };
+        let options = ScenarioOptions { seconds: Some(2), ..ScenarioOptions::default() };
         let scenario = Scenario::drawn(1, options);
         let mut outcome = run(&scenario, |_| true);
         change(&mut outcome);
@@ -335,9 +322,6 @@ mod tests {
         });
         assert!(open.contains("linearizable: not judged: the search gave up"), "{open}");
         let early = text(|outcome| outcome.linearizable = None);
-        assert!(
-            early.contains("linearizable: not known: the run ended early"),
-            "{early}"
-        );
+        assert!(early.contains("linearizable: not known: the run ended early"), "{early}");
     }
 }

@@ -198,13 +198,7 @@ pub(crate) fn store(args: &Store) -> Result<Exit, String> {
             let (config, nodes) = selection.nodes()?;
             backup::backup(&config, &nodes, to)?;
         }
-        StoreCommand::Restore {
-            config,
-            data,
-            id,
-            from,
-            epoch,
-        } => {
+        StoreCommand::Restore { config, data, id, from, epoch } => {
             out::print(&restore::restore(&data.config(config)?, *id, from, *epoch)?)?;
         }
         StoreCommand::Recover(args) => return recover::recover(args),

@@ -115,10 +115,7 @@ struct Maelstrom {
 }
 
 fn number_up_to<const MAX: u32>(text: &str) -> Result<f64, String> {
-    let number = text
-        .parse()
-        .ok()
-        .filter(|number| (0.0..=f64::from(MAX)).contains(number));
+    let number = text.parse().ok().filter(|number| (0.0..=f64::from(MAX)).contains(number));
     number.ok_or_else(|| format!("use a number from 0 to {MAX}"))
 }
 
@@ -129,25 +126,17 @@ impl Maelstrom {
             // Maelstrom takes a bare name as a file of the current folder.
             options.command.insert(0, Path::new(".").join(bin).into());
         }
-        let (count, factor) = self
-            .concurrency
-            .strip_suffix('n')
-            .map_or((&*self.concurrency, 1), |count| (count, options.nodes));
+        let (count, factor) =
+            self.concurrency.strip_suffix('n').map_or((&*self.concurrency, 1), |count| (count, options.nodes));
         let clients = count.parse().ok().and_then(|count| factor.checked_mul(count));
-        options.clients = clients
-            .filter(|count| (1..=CLIENTS_MAX).contains(count))
-            .ok_or_else(|| {
-                format!("--concurrency needs 1 to {CLIENTS_MAX} clients, as in 10, or 4n for four a node")
-            })?;
+        options.clients = clients.filter(|count| (1..=CLIENTS_MAX).contains(count)).ok_or_else(|| {
+            format!("--concurrency needs 1 to {CLIENTS_MAX} clients, as in 10, or 4n for four a node")
+        })?;
         if let Some(seconds) = self.time_limit {
             (options.time_limit, options.rounds) = (Some(Duration::from_secs_f64(seconds)), u32::MAX);
         }
         if self.nemesis.is_some() {
-            options.faults = if options.nodes < 3 {
-                vec![Fault::Cut]
-            } else {
-                Fault::PARTITIONS.into()
-            };
+            options.faults = if options.nodes < 3 { vec![Fault::Cut] } else { Fault::PARTITIONS.into() };
         }
         options.interval = Duration::from_secs_f64(self.nemesis_interval);
         options.latency = Duration::from_millis(self.latency);
@@ -160,16 +149,11 @@ impl Test {
         let mut options = Options::new(self.command.clone());
         (options.nodes, options.rounds, options.rate) = (self.nodes.into(), self.rounds, self.rate);
         options.patience = Duration::from_secs(self.patience);
-        options.seed = SystemTime::UNIX_EPOCH
-            .elapsed()
-            .map_or(0, |time| time.as_nanos() as u64);
+        options.seed = SystemTime::UNIX_EPOCH.elapsed().map_or(0, |time| time.as_nanos() as u64);
         match self.faults.as_deref() {
             Some("none") => options.faults.clear(),
             Some(names) => {
-                options.faults = names
-                    .split(',')
-                    .map(|name| name.trim().parse::<Fault>())
-                    .collect::<Result<_, _>>()?
+                options.faults = names.split(',').map(|name| name.trim().parse::<Fault>()).collect::<Result<_, _>>()?
             }
             // A cluster of two has no majority without one of them.
             None if self.nodes < 3 => options.faults = vec![Fault::Loss, Fault::Delay, Fault::Reorder],
@@ -224,31 +208,16 @@ pub(crate) fn test(args: &Test, page: &[u8]) -> Result<Exit, String> {
         (tested, _) => tested.map_err(|problem| check::printable(&problem.to_string()))?,
     };
     let mut bytes = Vec::new();
-    tested
-        .records
-        .iter()
-        .try_for_each(|record| record.write(&mut bytes))
-        .map_err(|error| error.to_string())?;
+    tested.records.iter().try_for_each(|record| record.write(&mut bytes)).map_err(|error| error.to_string())?;
     files::write(&args.out, &bytes)?;
     tested.warnings.iter().for_each(|warning| out::warn(warning));
     let path = out::quoted(&args.out);
-    out::warn(&format!(
-        "the run is in {path}. `ftq check {path} --open` shows it again; no seed can repeat it"
-    ));
+    out::warn(&format!("the run is in {path}. `ftq check {path} --open` shows it again; no seed can repeat it"));
     save_stderr(args, &tested.stderr);
     let mut saved = Files::default();
-    saved
-        .add(&args.out.display().to_string(), bytes)
-        .map_err(|why| why.to_string())?;
-    let problem = tested
-        .problem
-        .filter(|problem| *problem != Problem::Cancelled)
-        .map(|problem| problem.to_string());
-    let output = if interrupted.is_some() {
-        &args.output.without_page()
-    } else {
-        &args.output
-    };
+    saved.add(&args.out.display().to_string(), bytes).map_err(|why| why.to_string())?;
+    let problem = tested.problem.filter(|problem| *problem != Problem::Cancelled).map(|problem| problem.to_string());
+    let output = if interrupted.is_some() { &args.output.without_page() } else { &args.output };
     Ok(match check::show_tested(&saved, problem, output, page)? {
         Exit::Clean => interrupted.unwrap_or(Exit::Clean),
         exit => exit,

@@ -11,18 +11,14 @@ use crate::tools::typed;
 
 fn wait_for_voters(machine: &Machine, count: usize) {
     eventually(WITHIN, "the voters", || {
-        machine
-            .state()
-            .filter(|state| state.voters.len() == count && state.voters == state.next_voters)
+        machine.state().filter(|state| state.voters.len() == count && state.voters == state.next_voters)
     });
 }
 
 /// Waits until `/health` has this part of an explanation. Checks that the log and a client get the same text, and returns it.
 #[track_caller]
 fn explanation(machine: &Machine, node: &Node, part: &str) -> String {
-    let health = eventually(WITHIN, part, || {
-        machine.get("/health").filter(|text| text.contains(part))
-    });
+    let health = eventually(WITHIN, part, || machine.get("/health").filter(|text| text.contains(part)));
     let text = health.trim_start_matches("ok, but ").trim_end();
     node.says(text);
     machine.shows("/health/ready", text);
@@ -62,9 +58,7 @@ fn a_leftover_state_is_named_and_gets_no_advice_to_recover() {
         let text = explanation(&a, &node, "delete node-*, state");
         assert!(text.contains("state/") && !text.contains("recover"), "{text}");
     }
-    ["node-1", "state"]
-        .iter()
-        .for_each(|name| fs::remove_dir_all(a.path(name)).unwrap());
+    ["node-1", "state"].iter().for_each(|name| fs::remove_dir_all(a.path(name)).unwrap());
     serve([&a]);
 }
 
@@ -96,9 +90,7 @@ fn a_join_with_the_folder_of_a_stopped_member_says_how_to_move_and_how_to_add() 
 fn nodes_that_were_added_to_the_file_found_no_empty_cluster() {
     let [a, b, c] = Machine::several(1);
     drop(serve([&a]));
-    [&a, &b, &c]
-        .iter()
-        .for_each(|machine| machine.list_founders(&[&a, &b, &c]));
+    [&a, &b, &c].iter().for_each(|machine| machine.list_founders(&[&a, &b, &c]));
     let added = [b.start("--id 2"), c.start("--id 3")];
     a.start("--id 1").refuses("ftq node --join");
     for machine in [&b, &c] {
@@ -137,18 +129,12 @@ fn a_copy_becomes_a_separate_cluster_whether_it_is_marked_or_not() {
         };
         for line in [configure, configure, restore, restore] {
             let output = run(line).run();
-            assert!(
-                output.status.success() && output.stderr.is_empty(),
-                "{line}: {output:?}"
-            );
+            assert!(output.status.success() && output.stderr.is_empty(), "{line}: {output:?}");
         }
         let separate = run(&format!("{cluster} --port 0")).start();
         let client = separate.line("A client:").replace("A client:", "");
         assert_eq!(run(&format!("{client} --patience 60 pop 1")).succeed(), "1\n");
-        assert_eq!(
-            (a.ask("qsize 1"), a.get("/health").unwrap()),
-            ("2".into(), "ok\n".into())
-        );
+        assert_eq!((a.ask("qsize 1"), a.get("/health").unwrap()), ("2".into(), "ok\n".into()));
 
         fs::copy(a.file(), &file).unwrap();
         let same_port = run("ftq node --config 'a copy/cluster.toml' --id 1").code_and_text().1;
@@ -162,9 +148,7 @@ fn a_copy_becomes_a_separate_cluster_whether_it_is_marked_or_not() {
         assert!(other.path("a copy/node-1/outdated").exists());
     }
     drop(original);
-    run("ftq cluster --port 0 --dir 'a copy'")
-        .start()
-        .line("ftq store restore --config");
+    run("ftq cluster --port 0 --dir 'a copy'").start().line("ftq store restore --config");
 }
 
 #[test]
@@ -173,11 +157,7 @@ fn a_member_moves_to_an_address_that_another_has_left_meanwhile() {
     let [a, b, c, d] = Machine::several(1);
     let _first = serve([&a]);
     let join = |folder: &Machine, id: u8, at: &Machine| {
-        let node = folder.start(&format!(
-            "--id {id} --learner --join {} --advertise {}",
-            a.address(),
-            at.address()
-        ));
+        let node = folder.start(&format!("--id {id} --learner --join {} --advertise {}", a.address(), at.address()));
         node.says(" runs");
         at.catch_up();
         node
@@ -197,13 +177,8 @@ fn another_name_for_the_address_of_a_member_is_no_new_member() {
     a.ftq(0, &format!("client members add --learner {}", announced.address()));
     let mapped = |machine: &Machine| format!("[::ffff:{}]:{}", machine.node().host, machine.node().port);
     for (alias, owner) in [(forwarded.address(), 1), (mapped(&a), 1), (mapped(&announced), 2)] {
-        let (code, printed) = a
-            .command(&format!("client members add --learner {alias}"))
-            .code_and_text();
-        assert!(
-            code != 0 && printed.contains(&format!("is Node {owner}")),
-            "{alias}: {printed}"
-        );
+        let (code, printed) = a.command(&format!("client members add --learner {alias}")).code_and_text();
+        assert!(code != 0 && printed.contains(&format!("is Node {owner}")), "{alias}: {printed}");
     }
     assert_eq!(a.roster().members.len(), 2);
 }
@@ -215,9 +190,7 @@ fn a_restore_takes_neither_its_source_nor_a_front_end_for_a_frozen_node() {
     let _nodes = (serve([&a]), b.take_over(2, &a));
     wait_for_voters(&a, 2);
     a.ftq(0, "store backup --to monday");
-    let front = separate
-        .command(&format!("front --listen {}", separate.address()))
-        .start();
+    let front = separate.command(&format!("front --listen {}", separate.address())).start();
     front.line("Queues over HTTP:");
     let printed = separate.ftq(0, &format!("store restore --from {}", a.path("monday").display()));
     assert!(!printed.contains("frozen"), "{printed}");
@@ -274,25 +247,13 @@ fn of_two_folders_with_one_port_only_the_outdated_one_is_marked() {
     for item in 0..20 {
         a.ask(&format!("push 1 {item}"));
     }
-    assert!(
-        node_in(&other.path("late"))
-            .code_and_text()
-            .1
-            .contains("has later entries")
-    );
+    assert!(node_in(&other.path("late")).code_and_text().1.contains("has later entries"));
     assert!(other.path("late/node-1/outdated").exists());
-    wait_until("the state file has the entries", || {
-        a.state().is_some_and(|state| state.last_index.0 > 20)
-    });
+    wait_until("the state file has the entries", || a.state().is_some_and(|state| state.last_index.0 > 20));
     drop(original);
 
     let _copy = node_in(&other.path("early")).start();
     assert_eq!(a.ask("qsize 1"), "1");
-    assert!(
-        node_in(&a.path("."))
-            .code_and_text()
-            .1
-            .contains("If that one is a copy")
-    );
+    assert!(node_in(&a.path(".")).code_and_text().1.contains("If that one is a copy"));
     assert!(!a.path("node-1/outdated").exists());
 }

@@ -51,10 +51,7 @@ fn the_recorded_run_opens_on_the_page() {
     let qid = new_queue(&client, 7);
     let push = |item| {
         let write = Write::Push { qid, item };
-        assert_eq!(
-            client.submit(Operation::Write(write), PATIENCE).result,
-            Ok(Answer::Pushed)
-        );
+        assert_eq!(client.submit(Operation::Write(write), PATIENCE).result, Ok(Answer::Pushed));
     };
     (1..=40).for_each(push);
     send("KILL", process_of(folder, 2));
@@ -109,9 +106,7 @@ fn sigterm_ends_a_supervisor_that_waits_for_its_terminal() {
     while output.write(&[0; 1_024]).is_ok() {}
     output.set_nonblocking(false).unwrap();
     let servers = Servers::new(1);
-    let mut supervisor = cluster(servers.folder())
-        .stdout(os::socket_as_stdio(output).unwrap())
-        .start();
+    let mut supervisor = cluster(servers.folder()).stdout(os::socket_as_stdio(output).unwrap()).start();
     new_queue(&servers.client(), 7);
     assert_eq!(supervisor.stop("TERM"), Some(0));
 }

@@ -25,18 +25,13 @@ pub(crate) fn json(arguments: &[&str]) -> (i32, Value) {
 pub(crate) fn fits(printed: &str, expected: &str) -> bool {
     let [printed, expected] =
         [printed, expected].map(|text| format!("^{}$", Vec::from_iter(text.split_whitespace()).join(" ")));
-    expected
-        .split('…')
-        .try_fold(&*printed, |rest, part| Some(rest.split_once(part)?.1))
-        .is_some()
+    expected.split('…').try_fold(&*printed, |rest, part| Some(rest.split_once(part)?.1)).is_some()
 }
 
 /// Runs the command of the first block `console` that begins with these words, and compares what it prints with the rest of the block.
 #[track_caller]
 pub(crate) fn assert_prints_as_in(page: &str, start: &str, ftq: impl FnOnce(&[&str]) -> Output) {
-    let block = page
-        .split("```")
-        .find_map(|block| block.strip_prefix("console\n$ ftq ")?.strip_prefix(start));
+    let block = page.split("```").find_map(|block| block.strip_prefix("console\n$ ftq ")?.strip_prefix(start));
     let (arguments, expected) = block.unwrap().split_once('\n').unwrap();
     let output = ftq(&Vec::from_iter(arguments.split_whitespace()));
     let printed = String::from_utf8_lossy(&output.stdout);
@@ -90,28 +85,14 @@ fn sim_prints_all_keys_and_the_same_run_again() {
     }
     assert_eq!((&figures["seed"], &figures["nodes"]), (&"7".into(), &3.into()));
     let (_, again) = json(&arguments);
-    assert_eq!(
-        (&figures["trace_hash"], &figures["state_hash"]),
-        (&again["trace_hash"], &again["state_hash"])
-    );
+    assert_eq!((&figures["trace_hash"], &figures["state_hash"]), (&again["trace_hash"], &again["state_hash"]));
 }
 
 #[test]
 fn a_violation_is_exit_code_1_and_can_be_replayed() {
     let file = temporary("failing.ftq");
     let path = file.to_str().unwrap();
-    let sim = [
-        "sim",
-        "--seed",
-        "3",
-        "--seconds",
-        "20",
-        "--ablate",
-        "check_previous_entry",
-        "--trace",
-        path,
-        "--json",
-    ];
+    let sim = ["sim", "--seed", "3", "--seconds", "20", "--ablate", "check_previous_entry", "--trace", path, "--json"];
     let (code, figures) = json(&sim);
     assert_eq!(code, 1, "{figures}");
     assert_eq!(figures["violations"].as_array().unwrap().len(), 1);
@@ -119,10 +100,7 @@ fn a_violation_is_exit_code_1_and_can_be_replayed() {
     assert_eq!((code, &replayed["trace_hash"]), (1, &figures["trace_hash"]));
     let printed = ftq(&["replay", path, "--until", "violation"]);
     let printed = String::from_utf8(printed.stdout).unwrap();
-    assert!(
-        printed.contains("Node 1") && printed.contains("violated at"),
-        "{printed}"
-    );
+    assert!(printed.contains("Node 1") && printed.contains("violated at"), "{printed}");
     let shown = ftq(&["replay", path, "--at", "1.5"]);
     assert!(String::from_utf8(shown.stdout).unwrap().contains("\"commit_index\""));
     // The exit code of an export tells of the violation, too.
@@ -141,28 +119,11 @@ fn a_violation_is_exit_code_1_and_can_be_replayed() {
 fn fuzz_saves_a_reduced_run_and_prints_how_to_repeat_it() {
     let file = temporary("found.ftq");
     let path = file.to_str().unwrap();
-    let arguments = [
-        "fuzz",
-        "--seeds",
-        "0..20",
-        "--seconds",
-        "10",
-        "--ablate",
-        "persist_vote",
-        "--trace",
-        path,
-        "--json",
-    ];
+    let arguments =
+        ["fuzz", "--seeds", "0..20", "--seconds", "10", "--ablate", "persist_vote", "--trace", path, "--json"];
     let (code, found) = json(&arguments);
     assert_eq!(code, 1);
-    for key in [
-        "runs",
-        "events",
-        "virtual_seconds",
-        "violations",
-        "coverage",
-        "uncovered",
-    ] {
+    for key in ["runs", "events", "virtual_seconds", "violations", "coverage", "uncovered"] {
         assert!(found.get(key).is_some(), "{key} is missing in {found}");
     }
     assert!(found["repeat"].as_str().unwrap().contains("ftq replay"), "{found}");
@@ -195,10 +156,7 @@ fn errors_say_what_helps() {
         (&["sim", "--ablate", "nothing"], "use one of vote_once"),
         (&["fuzz", "--seeds", "7"], "write it like 0..1000"),
         (&["fuzz", "--seeds", "9..3"], "the first must be less than the end"),
-        (
-            &["fuzz", "--seeds", "9..=8"],
-            "the first must not be greater than the last",
-        ),
+        (&["fuzz", "--seeds", "9..=8"], "the first must not be greater than the last"),
         (&["sim", "--faults", "none,crash"], "none cannot be combined"),
         (&["sim", "--faults=-pause"], "as in all,-pause"),
         (&["sim", "--seconds", "0"], "1..=86400"),
@@ -208,27 +166,15 @@ fn errors_say_what_helps() {
         (&["fuzz", "--seeds", "0..1", "--jobs", "200000"], "1..=256"),
         (&["fuzz", "--seeds", "0..1", "--jobs", "0"], "1..=256"),
         (&["fuzz", "--seeds", "0..1", "--jobs", "-1"], "1..=256"),
-        (
-            &["fuzz", "--seeds", "0..1", "--minutes", "nan"],
-            "more than 0 and at most 525600",
-        ),
-        (
-            &["fuzz", "--seeds", "0..1", "--minutes", "-1"],
-            "more than 0 and at most 525600",
-        ),
-        (
-            &["fuzz", "--seeds", "0..1", "--minutes", "inf"],
-            "more than 0 and at most 525600",
-        ),
+        (&["fuzz", "--seeds", "0..1", "--minutes", "nan"], "more than 0 and at most 525600"),
+        (&["fuzz", "--seeds", "0..1", "--minutes", "-1"], "more than 0 and at most 525600"),
+        (&["fuzz", "--seeds", "0..1", "--minutes", "inf"], "more than 0 and at most 525600"),
         (&["fuzz", "--seeds", "0..18446744073709551616"], "write it like 0..1000"),
         (&["ablations", "--jobs", "200000"], "1..=256"),
         (&["ablations", "--seeds-max", "0"], "1.."),
         (&["replay", "x.ftq", "--at", "nan"], "use a time in seconds, 0 to"),
         (&["replay", "x.ftq", "--at", "-1"], "use a time in seconds, 0 to"),
-        (
-            &["replay", "x.ftq", "--at", "1", "--until", "violation"],
-            "cannot be used with",
-        ),
+        (&["replay", "x.ftq", "--at", "1", "--until", "violation"], "cannot be used with"),
         (&["replay", "/nowhere/at-all.ftq"], NOT_FOUND),
         (&["export", "/nowhere/at-all.ftq", "--to", "chrome"], NOT_FOUND),
         (&["export", "x.ftq", "--to", "pdf"], "use one of jsonl, shiviz"),
@@ -307,27 +253,14 @@ fn help_is_printed_for_every_command() {
         assert!(String::from_utf8_lossy(&ftq(arguments).stdout).contains(text), "{text}");
     }
     let rules = String::from_utf8(ftq(&["ablations", "--help"]).stdout).unwrap();
-    assert!(
-        rules.contains("commit_own_term_only") && rules.contains("§5.4.2"),
-        "{rules}"
-    );
+    assert!(rules.contains("commit_own_term_only") && rules.contains("§5.4.2"), "{rules}");
 }
 
 /// Text and JSON mention flushes that take longer than the timers on every node, and not ordinary ones.
 #[test]
 fn disks_that_are_too_slow_for_the_timers_are_mentioned() {
     let run = |flush: &str| {
-        let arguments = [
-            "sim",
-            "--nodes",
-            "3",
-            "--seconds",
-            "5",
-            "--faults",
-            "none",
-            "--election-min",
-            "150",
-        ];
+        let arguments = ["sim", "--nodes", "3", "--seconds", "5", "--faults", "none", "--election-min", "150"];
         let mut arguments = arguments.to_vec();
         arguments.extend(["--flush", flush]);
         let text = String::from_utf8(ftq(&arguments).stdout).unwrap();
@@ -356,22 +289,10 @@ fn disks_that_are_too_slow_for_the_timers_are_mentioned() {
 #[test]
 fn timers_that_elect_no_leader_are_refused_with_one_line() {
     for (timers, why) in [
-        (
-            ["--election-min", "150", "--election-max", "150"],
-            "every election timeout is 150 ms",
-        ),
-        (
-            ["--heartbeat", "150", "--election-max", "300"],
-            "a heartbeat comes every 150 ms",
-        ),
-        (
-            ["--heartbeat", "0", "--election-max", "300"],
-            "the heartbeat interval is 0",
-        ),
-        (
-            ["--election-min", "300", "--election-max", "200"],
-            "is shorter than the shortest",
-        ),
+        (["--election-min", "150", "--election-max", "150"], "every election timeout is 150 ms"),
+        (["--heartbeat", "150", "--election-max", "300"], "a heartbeat comes every 150 ms"),
+        (["--heartbeat", "0", "--election-max", "300"], "the heartbeat interval is 0"),
+        (["--election-min", "300", "--election-max", "200"], "is shorter than the shortest"),
         (
             ["--election-min", "150", "--election-max", "18446744073709551615"],
             "--election-max 18446744073709551615: a timer can take at most 60000 ms",
@@ -398,17 +319,7 @@ fn the_history_of_a_run_with_rollbacks_comes_with_a_warning() {
     for (faults, is_warned) in [("go-back", true), ("crash", false)] {
         let file = temporary(&format!("history-{faults}.ftq"));
         let path = file.to_str().unwrap();
-        let run = [
-            "sim",
-            "--nodes",
-            "3",
-            "--seconds",
-            "20",
-            "--faults",
-            faults,
-            "--trace",
-            path,
-        ];
+        let run = ["sim", "--nodes", "3", "--seconds", "20", "--faults", faults, "--trace", path];
         assert_eq!(ftq(&run).status.code(), Some(0), "{faults}");
         let exported = ftq(&["export", path, "--to", "history"]);
         let error = String::from_utf8(exported.stderr).unwrap();
@@ -421,11 +332,7 @@ fn the_history_of_a_run_with_rollbacks_comes_with_a_warning() {
 fn agreement_is_not_judged_if_the_disks_are_too_slow() {
     let run = ["sim", "--flush", "10000", "--seconds", "5"];
     let (code, object) = json(&[&run[..], &["--json"]].concat());
-    assert_eq!(
-        (code, &object["violations"]),
-        (0, &Value::Array(Vec::new())),
-        "{object}"
-    );
+    assert_eq!((code, &object["violations"]), (0, &Value::Array(Vec::new())), "{object}");
     assert_eq!(object["converged"], Value::Null);
     let why = object["convergence_unjudged"].as_str().unwrap();
     assert!(why.contains("slower than the timers"), "{why}");
@@ -436,17 +343,7 @@ fn agreement_is_not_judged_if_the_disks_are_too_slow() {
 /// In such a moment, no node could become a candidate.
 #[test]
 fn a_moment_of_slow_disks_is_not_mentioned() {
-    let run = [
-        "sim",
-        "--seed",
-        "32",
-        "--seconds",
-        "6",
-        "--nodes",
-        "3",
-        "--faults",
-        "slow-flush",
-    ];
+    let run = ["sim", "--seed", "32", "--seconds", "6", "--nodes", "3", "--faults", "slow-flush"];
     let (_, object) = json(&[&run[..], &["--json"]].concat());
     let seconds = object["slow_disks"]["seconds"].as_f64();
     assert!(
@@ -459,22 +356,9 @@ fn a_moment_of_slow_disks_is_not_mentioned() {
 
 #[test]
 fn a_count_of_one_has_a_singular_noun() {
-    let run = [
-        "sim",
-        "--nodes",
-        "1",
-        "--seconds",
-        "1",
-        "--rate",
-        "1",
-        "--faults",
-        "none",
-    ];
+    let run = ["sim", "--nodes", "1", "--seconds", "1", "--rate", "1", "--faults", "none"];
     let text = String::from_utf8(ftq(&run).stdout).unwrap();
-    assert!(
-        text.starts_with("seed 0: 1 node\n") && text.contains("\n1 election, "),
-        "{text}"
-    );
+    assert!(text.starts_with("seed 0: 1 node\n") && text.contains("\n1 election, "), "{text}");
 }
 
 /// This includes the time after the faults. A later instant is refused.
@@ -495,10 +379,7 @@ fn replay_shows_any_instant_up_to_the_end() {
     for at in [end + 0.000_001, 1e9] {
         let (code, refused) = shown(at);
         let why = refused["error"].as_str().unwrap();
-        assert!(
-            code == 2 && why.contains(&format!("the run ends at {end:.6} s")),
-            "{refused}"
-        );
+        assert!(code == 2 && why.contains(&format!("the run ends at {end:.6} s")), "{refused}");
     }
 }
 
@@ -508,16 +389,8 @@ fn a_run_without_a_violation_has_no_events_before_it() {
     let path = file.to_str().unwrap();
     ftq(&["sim", "--seconds", "2", "--nodes", "3", "--trace", path]);
     let printed = ftq(&["replay", path, "--until", "violation"]);
-    assert!(
-        printed.status.success() && printed.stdout.len() < 1_000,
-        "{}",
-        printed.stdout.len()
-    );
-    assert!(
-        String::from_utf8(printed.stderr)
-            .unwrap()
-            .contains("this run violates no guarantee")
-    );
+    assert!(printed.status.success() && printed.stdout.len() < 1_000, "{}", printed.stdout.len());
+    assert!(String::from_utf8(printed.stderr).unwrap().contains("this run violates no guarantee"));
     let (_, printed) = json(&["replay", path, "--until", "violation", "--json"]);
     assert_eq!(printed["told"], Value::Array(Vec::new()));
 }
@@ -528,18 +401,12 @@ fn with_json_an_error_is_one_object_too() {
     for (arguments, why) in [
         (&["sim", "--nodes", "16"][..], "16 is not in 1..=15"),
         (&["sim", "--election-min", "70000"], "at most 60000 ms"),
-        (
-            &["sim", "--seconds", "1", "--trace", "/nowhere/x.ftq"],
-            "cannot be written",
-        ),
+        (&["sim", "--seconds", "1", "--trace", "/nowhere/x.ftq"], "cannot be written"),
         (&["replay", "/nowhere/at-all.ftq"], NOT_FOUND),
         (&["replay", "x.ftq", "--at", "-1"], "use a time in seconds, 0 to"),
         (&["fuzz", "--seeds", "7"], "write it like 0..1000"),
         (&["fuzz"], "required arguments were not provided: --seeds"),
-        (
-            &["fuzz", "--seeds", "0..9", "--trace", "/nowhere/x.ftq"],
-            "cannot be written",
-        ),
+        (&["fuzz", "--seeds", "0..9", "--trace", "/nowhere/x.ftq"], "cannot be written"),
         (&["ablations", "--rule", "nothing"], "use one of vote_once"),
         (&["ablations", "--table", "/nowhere/table.md"], "cannot be written"),
         (&["bench", "core", "--nodes", "3"], "unexpected argument"),
@@ -548,9 +415,7 @@ fn with_json_an_error_is_one_object_too() {
         let arguments = [arguments, &["--json"]].concat();
         let output = ftq(&arguments);
         let (code, refused) = json_of(&output);
-        let message = refused["error"]
-            .as_str()
-            .unwrap_or_else(|| panic!("{arguments:?}: {refused}"));
+        let message = refused["error"].as_str().unwrap_or_else(|| panic!("{arguments:?}: {refused}"));
         assert!(code == 2 && message.contains(why), "{arguments:?}: {refused}");
         assert_eq!(refused.as_object().map(|object| object.len()), Some(1));
         assert!(!output.stderr.is_empty(), "people can read the error, too");
@@ -561,16 +426,7 @@ fn with_json_an_error_is_one_object_too() {
 #[test]
 fn merged_parts_have_the_result_of_one_machine() {
     let fuzz = |part: &[&str]| {
-        let options = [
-            "fuzz",
-            "--seeds",
-            "5..17",
-            "--seconds",
-            "2",
-            "--faults",
-            "none",
-            "--json",
-        ];
+        let options = ["fuzz", "--seeds", "5..17", "--seconds", "2", "--faults", "none", "--json"];
         json(&[&options[..], part].concat()).1
     };
     let parts = ["0/3", "1/3", "2/3"].map(|part| fuzz(&["--part", part]));
@@ -582,34 +438,15 @@ fn merged_parts_have_the_result_of_one_machine() {
         ftq(&["merge", file.to_str().unwrap(), "--json"])
     };
     let merged = merge(&[&parts[2], &parts[0], &parts[1]]);
-    assert_eq!(
-        merged.status.code(),
-        Some(0),
-        "{}",
-        String::from_utf8_lossy(&merged.stderr)
-    );
+    assert_eq!(merged.status.code(), Some(0), "{}", String::from_utf8_lossy(&merged.stderr));
     let (merged, whole): (Value, Value) = (serde_json::from_slice(&merged.stdout).unwrap(), fuzz(&[]));
-    for key in [
-        "seeds",
-        "runs",
-        "events",
-        "virtual_seconds",
-        "coverage",
-        "unjudged",
-        "seed",
-    ] {
+    for key in ["seeds", "runs", "events", "virtual_seconds", "coverage", "unjudged", "seed"] {
         assert_eq!(merged[key], whole[key], "{key}");
     }
     for (parts, why) in [
-        (
-            vec![&parts[0], &parts[2]],
-            "the parts 5..9 and 13..17 are not next to each other",
-        ),
+        (vec![&parts[0], &parts[2]], "the parts 5..9 and 13..17 are not next to each other"),
         (vec![&parts[0], &parts[0], &parts[1]], "the parts 5..9 and 5..9 overlap"),
-        (
-            vec![&parts[0], &parts[1]],
-            "the parts are only the seeds 5..13 of 5..17: a part is missing",
-        ),
+        (vec![&parts[0], &parts[1]], "the parts are only the seeds 5..13 of 5..17: a part is missing"),
         (vec![], "the input has no results"),
     ] {
         let refused = merge(&parts);

@@ -26,9 +26,7 @@ fn show(servers: &Servers, id: NodeId, flags: &[&str]) -> Value {
 fn writes(node: &Value) -> Value {
     let entries = node["entries"].as_array().unwrap().iter();
     let writes = entries.filter(|entry| entry["sequence"].is_u64());
-    writes
-        .map(|entry| json!([entry["command"], entry["outcome"], entry["answer"]]))
-        .collect()
+    writes.map(|entry| json!([entry["command"], entry["outcome"], entry["answer"]])).collect()
 }
 
 #[test]
@@ -42,11 +40,7 @@ fn a_running_node_a_stopped_one_and_a_backup_show_the_same_outcomes() {
     ]);
     for kind in KINDS {
         let mut servers = Servers::with(1, kind).start_all();
-        let lines = expected
-            .as_array()
-            .unwrap()
-            .iter()
-            .map(|write| write[0].as_str().unwrap());
+        let lines = expected.as_array().unwrap().iter().map(|write| write[0].as_str().unwrap());
         servers.ftq(&[], &Vec::from_iter(lines).join("\n"));
         let running = eventually(WITHIN, "all are committed", || {
             Some(show(&servers, NodeId(1), &["--committed"])).filter(|node| node["commit_index"] == node["last_index"])
@@ -87,10 +81,7 @@ fn an_entry_that_only_the_leader_has_is_not_called_committed() {
         let (_, text) = servers.store(&["show", "--committed", "--id", &leader.0.to_string()]);
         assert!(text.contains("Leave out --committed"), "{text}");
         let committed = show(&servers, leader, &["--committed"]);
-        assert_eq!(
-            committed["entries"].as_array().unwrap().last().unwrap()["command"],
-            "create_queue 7"
-        );
+        assert_eq!(committed["entries"].as_array().unwrap().last().unwrap()["command"], "create_queue 7");
     }
 }
 
@@ -101,11 +92,7 @@ fn a_reader_disturbs_no_node_that_starts_writes_and_takes_snapshots() {
         let mut servers = Servers::with(1, kind);
         let text = fs::read_to_string(servers.file()).unwrap();
         let lines = text.lines().filter(|line| !line.starts_with("compact_after"));
-        fs::write(
-            servers.file(),
-            format!("compact_after = 16\n{}\n", Vec::from_iter(lines).join("\n")),
-        )
-        .unwrap();
+        fs::write(servers.file(), format!("compact_after = 16\n{}\n", Vec::from_iter(lines).join("\n"))).unwrap();
         servers.start([1]);
         servers.ask("create_queue 7");
         let (config, has_ended) = (servers.config.clone(), AtomicBool::new(false));

@@ -90,19 +90,14 @@ impl Compose {
             let states = NODES.into_iter().filter(|node| !ignored.contains(node));
             let leads = states.filter_map(|node| Some((self.state(node)?, node)));
             let leads = leads.filter(|(state, _)| state["role"] == "Leader");
-            leads
-                .max_by_key(|(state, _)| state["term"].as_u64())
-                .map(|(_, node)| node)
+            leads.max_by_key(|(state, _)| state["term"].as_u64()).map(|(_, node)| node)
         })
     }
 
     /// Runs the block of the manual that has `text`, against this project. Returns its standard output.
     fn follow_manual(&self, text: &str) -> String {
         let manual = include_str!("../../../../docs/operate/containers.md");
-        let mut blocks = manual
-            .split("```sh\n")
-            .skip(1)
-            .filter_map(|rest| rest.split("```").next());
+        let mut blocks = manual.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next());
         let compose = self.command();
         let words = [compose.get_program()].into_iter().chain(compose.get_args());
         let words = shlex::try_join(words.map(|word| word.to_str().unwrap())).unwrap();
@@ -135,9 +130,7 @@ impl Drop for Compose {
         if thread::panicking() {
             println!("{}", self.command().args(["logs", "--tail", "20"]).code_and_text().1);
         }
-        self.command()
-            .args(["--profile", "controller", "down", "--volumes", "--timeout", "3"])
-            .works();
+        self.command().args(["--profile", "controller", "down", "--volumes", "--timeout", "3"]).works();
     }
 }
 
@@ -155,9 +148,7 @@ fn two_crashed_containers_and_a_cut_one_lose_nothing() {
 
     // A node that started after the first election votes only when it has caught up.
     for node in NODES {
-        eventually(PATIENCE, "node that votes", || {
-            compose.state(node).filter(|state| state["is_rejoining"] == false)
-        });
+        eventually(PATIENCE, "node that votes", || compose.state(node).filter(|state| state["is_rejoining"] == false));
     }
 
     // Two of five nodes crash, and one of them is the leader.
@@ -168,9 +159,7 @@ fn two_crashed_containers_and_a_cut_one_lose_nothing() {
     assert_eq!(compose.submit(survivor, "push 1 43"), "ok");
     assert_eq!(compose.submit(survivor, "pop 1"), "41");
     docker(&["start", &compose.container(first), &compose.container(second)]);
-    eventually(PATIENCE, "healthy containers", || {
-        NODES.iter().all(|node| compose.is_healthy(*node)).then_some(())
-    });
+    eventually(PATIENCE, "healthy containers", || NODES.iter().all(|node| compose.is_healthy(*node)).then_some(()));
 
     // The leader is cut off. It keeps running, but cannot commit anything.
     let cut = compose.leader(&[]);
@@ -180,14 +169,7 @@ fn two_crashed_containers_and_a_cut_one_lose_nothing() {
     assert_eq!(compose.submit(other, "push 1 44"), "ok");
     assert_eq!(compose.submit(other, "qsize 1"), "3");
     let alias = format!("node-{cut}");
-    docker(&[
-        "network",
-        "connect",
-        "--alias",
-        &alias,
-        &network,
-        &compose.container(cut),
-    ]);
+    docker(&["network", "connect", "--alias", &alias, &network, &compose.container(cut)]);
     let led_by = compose.leader(&[cut]);
     eventually(PATIENCE, "node that has caught up", || {
         let [one, all] = [cut, led_by].map(|node| compose.state(node));
@@ -209,10 +191,7 @@ fn two_crashed_containers_and_a_cut_one_lose_nothing() {
     assert_eq!(agent().get(&url).call().unwrap().status(), 403);
     let request = agent().get(&url).header("Cookie", compose.page_cookie());
     let script = request.call().unwrap().body_mut().read_to_string().unwrap();
-    assert!(
-        script.starts_with("window.processes = 5;\nwindow.processesDown = [];"),
-        "{script}"
-    );
+    assert!(script.starts_with("window.processes = 5;\nwindow.processesDown = [];"), "{script}");
 }
 
 /// The controller is off by default.

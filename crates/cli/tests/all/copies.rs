@@ -176,10 +176,7 @@ fn committed_entries_are_set_aside_before_they_are_overwritten_and_can_be_recove
         let epoch = printed.split_once("with --epoch ").expect(&printed).1.trim();
         for (machine, id) in [(&b, 2), (&c, 3)] {
             copy(&a.path("node-1/overwritten-1"), &machine.path("saved"));
-            machine.ftq(
-                0,
-                &format!("store recover --yes --from saved --id {id} --epoch {epoch}"),
-            );
+            machine.ftq(0, &format!("store recover --yes --from saved --id {id} --epoch {epoch}"));
         }
         let _nodes = start([&a, &b, &c], "");
         assert_eq!([a.ask("pop 1"), a.ask("pop 1")], ["2", "2"]);
@@ -232,9 +229,7 @@ fn a_running_node_sets_its_data_aside_when_its_leader_lacks_committed_entries() 
 
     drop(first);
     let _first = a.start("--id 1");
-    eventually(WITHIN, "it follows", || {
-        a.state().filter(|state| state.leader.is_some())
-    });
+    eventually(WITHIN, "it follows", || a.state().filter(|state| state.leader.is_some()));
     a.catch_up();
     assert!(a.path("node-1/overwritten-1").exists() && !a.path("node-1/overwritten-2").exists());
 }

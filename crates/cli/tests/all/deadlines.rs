@@ -22,9 +22,7 @@ fn start_test(name: &str, ignored: &str) -> Process {
 
 /// Starts a shell that waits for a child. Returns it with a line that has the ids of both.
 fn start_family() -> (Process, String) {
-    let shell = command("sh")
-        .args(["-c", "sleep 600 & echo family: $$ $!; wait"])
-        .start();
+    let shell = command("sh").args(["-c", "sleep 600 & echo family: $$ $!; wait"]).start();
     let line = shell.line("family: ");
     (shell, line)
 }
@@ -58,10 +56,7 @@ fn a_missed_deadline_shows_the_output_and_kills_the_group() {
     let (shell, family) = start_family();
     let failure = panic::catch_unwind(AssertUnwindSafe(|| shell.finish_within(Duration::ZERO))).unwrap_err();
     let message = failure.downcast_ref::<String>().unwrap();
-    assert!(
-        message.contains("has not ended") && message.contains(&family),
-        "{message}"
-    );
+    assert!(message.contains("has not ended") && message.contains(&family), "{message}");
     wait_for_end_of_family(&family);
 }
 

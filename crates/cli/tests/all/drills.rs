@@ -27,13 +27,7 @@ impl Site {
         first.ask(&format!("members add --learner 3={}", place.address()));
         first.ask("members remove 3");
         spare.list_founders(&[&spare, &place]);
-        let site = Site {
-            nodes,
-            first,
-            second,
-            spare,
-            _place: place,
-        };
+        let site = Site { nodes, first, second, spare, _place: place };
         site.back_up();
         site
     }
@@ -54,10 +48,7 @@ impl Site {
         let output = self.spare.command(line).run();
         let [printed, warnings] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
         assert!(output.status.success(), "{line}: {warnings}");
-        assert!(
-            warnings.lines().count() == 1 && warnings.contains("both can serve"),
-            "{line}: {warnings}"
-        );
+        assert!(warnings.lines().count() == 1 && warnings.contains("both can serve"), "{line}: {warnings}");
         assert!(!printed.contains("another cluster"), "{line}: {printed}");
         let (_, rest) = printed.split_once("in epoch ").unwrap();
         rest.lines().next().unwrap().to_owned()
@@ -118,8 +109,7 @@ fn a_drill_can_be_repeated_node_by_node() {
     let site = Site::new();
     for verb in ["restore", "restore", "recover --yes", "restore"] {
         let epoch = site.drill(&format!("store {verb} --from monday --id 1"));
-        site.spare
-            .ftq(0, &format!("store {verb} --from monday --id 2 --epoch {epoch}"));
+        site.spare.ftq(0, &format!("store {verb} --from monday --id 2 --epoch {epoch}"));
         site.try_out(1);
     }
 }
@@ -131,11 +121,7 @@ fn a_drill_can_be_repeated_where_an_earlier_version_has_left_no_record() {
     site.drill("store restore --from monday");
     site.try_out(1);
     fs::remove_file(site.spare.path("restored.json")).unwrap();
-    assert!(
-        site.spare
-            .ftq(0, "store restore --from monday")
-            .contains("both can serve")
-    );
+    assert!(site.spare.ftq(0, "store restore --from monday").contains("both can serve"));
     site.try_out(1);
     site.drill("store restore --from monday");
 }
@@ -150,10 +136,7 @@ fn no_record_lets_a_restore_pass_the_nodes_of_its_own_history() {
     drop(first);
     // Only the node of the drill has to stop.
     let refusal = spare.ftq(2, "store restore --from monday");
-    assert!(
-        refusal.contains("Node 2 still runs") && !refusal.contains(&site.second.address()),
-        "{refusal}"
-    );
+    assert!(refusal.contains("Node 2 still runs") && !refusal.contains(&site.second.address()), "{refusal}");
     drop(second);
     // A folder of the running cluster is in the way, although the record calls the place a spare one.
     site.nodes.pop();
@@ -162,10 +145,7 @@ fn no_record_lets_a_restore_pass_the_nodes_of_its_own_history() {
     site.nodes.push(site.second.start("--id 2"));
     site.second.catch_up();
     let refusal = spare.ftq(2, "store restore --from monday");
-    assert!(
-        refusal.contains("still runs") && refusal.contains("ftq configure"),
-        "{refusal}"
-    );
+    assert!(refusal.contains("still runs") && refusal.contains("ftq configure"), "{refusal}");
     // A real restore leaves a record, too.
     site.nodes.clear();
     let restore = format!("store restore --from {}", spare.path("monday").display());
@@ -174,17 +154,9 @@ fn no_record_lets_a_restore_pass_the_nodes_of_its_own_history() {
     site.second.ftq(0, &format!("{restore} --id 2 --epoch {epoch}"));
     let (first, _second) = (site.first.start("--id 1"), site.second.start("--id 2"));
     site.second.catch_up();
-    assert!(
-        site.first
-            .ftq(2, &format!("{restore} --id 1"))
-            .contains("Node 1 still runs")
-    );
+    assert!(site.first.ftq(2, &format!("{restore} --id 1")).contains("Node 1 still runs"));
     drop(first);
-    assert!(
-        site.first
-            .ftq(2, &format!("{restore} --id 1"))
-            .contains("Node 2 still runs")
-    );
+    assert!(site.first.ftq(2, &format!("{restore} --id 1")).contains("Node 2 still runs"));
 }
 
 #[test]
@@ -193,8 +165,5 @@ fn a_recovery_does_not_say_that_a_stopped_node_runs() {
     let [a, b] = Machine::several(2);
     drop(serve([&a, &b]));
     let refusal = a.ftq(2, "store recover --yes");
-    assert!(
-        refusal.contains("no folder here") && !refusal.contains("runs on"),
-        "{refusal}"
-    );
+    assert!(refusal.contains("no folder here") && !refusal.contains("runs on"), "{refusal}");
 }

@@ -29,10 +29,7 @@ fn an_unsafe_edit_is_told_and_its_run_is_labelled_wherever_it_is_shown() {
     let marked = text.lines().find(|line| line.starts_with('>')).expect(&text);
     assert!(marked.ends_with("copies_needed(voters = 3): 1. Raft says 2."), "{text}");
     for arguments in [&["replay", path][..], &["export", path, "--to", "jsonl"]] {
-        assert!(
-            printed(arguments).contains("edited: copies_needed = 1"),
-            "{arguments:?}"
-        );
+        assert!(printed(arguments).contains("edited: copies_needed = 1"), "{arguments:?}");
     }
 }
 
@@ -40,10 +37,7 @@ fn an_unsafe_edit_is_told_and_its_run_is_labelled_wherever_it_is_shown() {
 fn a_mistake_is_marked_in_its_edit() {
     let why = refused(&["edit", "votes_needed = 2", "copies_needed = voter"]);
     assert!(why.contains("Did you mean “voters”?"), "{why}");
-    assert!(
-        why.ends_with("\ncopies_needed = voter\n                ^^^^^\n"),
-        "{why}"
-    );
+    assert!(why.ends_with("\ncopies_needed = voter\n                ^^^^^\n"), "{why}");
 }
 
 #[test]
@@ -54,10 +48,7 @@ fn a_stall_names_its_condition_and_a_harmless_edit_its_bounds_and_cost() {
     let (code, answer) = json(&["edit", "copies_needed = voters", "--trace", path, "--json"]);
     assert_eq!((code, &answer["verdict"]), (1, &"stuck".into()), "{answer}");
     assert_eq!(answer["condition"], "when one node is down");
-    assert_eq!(
-        json(&["replay", path, "--json"]).1["violations"][0],
-        answer["violation"]
-    );
+    assert_eq!(json(&["replay", path, "--json"]).1["violations"][0], answer["violation"]);
 
     let (code, answer) = json(&["edit", "retry_index = refused", "--trace", path, "--json"]);
     assert_eq!((code, &answer["verdict"]), (0, &"nothing found".into()), "{answer}");

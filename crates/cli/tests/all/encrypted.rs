@@ -52,11 +52,7 @@ fn start(machine: &Machine, flags: &str) -> Node {
 }
 
 fn start_front(machine: &Machine, contact: &Machine) -> Process {
-    let flags = format!(
-        "--node {} --secret-file secret --listen {}",
-        remote(contact),
-        machine.address()
-    );
+    let flags = format!("--node {} --secret-file secret --listen {}", remote(contact), machine.address());
     let front = machine.command(&format!("front {flags}")).start();
     front.line("https://");
     front
@@ -82,14 +78,8 @@ fn nodes_and_clients_need_only_the_file_or_the_secret() {
     assert!(one.get("/health").unwrap().contains("use https://"));
 
     let secret = joiner.path("secret");
-    let join = |at: &Machine| {
-        format!(
-            "--join {} --secret-file {} --advertise {}",
-            remote(one),
-            secret.display(),
-            remote(at)
-        )
-    };
+    let join =
+        |at: &Machine| format!("--join {} --secret-file {} --advertise {}", remote(one), secret.display(), remote(at));
     let third = start(joiner, &join(joiner));
     wait_for_voter(joiner, 3);
     drop(third);
@@ -101,10 +91,7 @@ fn nodes_and_clients_need_only_the_file_or_the_secret() {
     let target = two.address();
     proxy(&client.address(), move |_, _| Some(target.clone()));
     for contact in [remote(moved), client.address()] {
-        assert_eq!(
-            client.ask(&format!("--node {contact} --secret-file secret qsize 1")),
-            "0"
-        );
+        assert_eq!(client.ask(&format!("--node {contact} --secret-file secret qsize 1")), "0");
     }
 }
 
@@ -116,20 +103,14 @@ fn a_wrong_secret_or_a_file_without_tls_is_explained() {
     let _node = start(one, "--id 1");
     wait_for_voter(one, 1);
     let ask = format!("client --node {} --secret-file secret qsize 1", remote(one));
-    assert!(
-        client
-            .ftq(2, &ask.replace("qsize", "--no-tls qsize"))
-            .contains("leave --no-tls out")
-    );
+    assert!(client.ftq(2, &ask.replace("qsize", "--no-tls qsize")).contains("leave --no-tls out"));
     for secret in ["0123456789abcdef".repeat(4), "a secret that I have chosen".to_owned()] {
         fs::write(client.path("secret"), secret).unwrap();
         assert!(client.ftq(2, &ask).contains("secret does not have the secret of"));
     }
     let text = fs::read_to_string(one.file()).unwrap();
     fs::write(client.file(), text.replace("[tls]\nfrom_secret = true\n", "")).unwrap();
-    wait_until("the reason", || {
-        client.ftq(2, "client --patience 0.5 qsize 1").contains("it uses TLS")
-    });
+    wait_until("the reason", || client.ftq(2, "client --patience 0.5 qsize 1").contains("it uses TLS"));
 }
 
 #[test]
@@ -150,15 +131,10 @@ fn no_program_sends_plaintext_to_a_server_that_refuses_tls() {
         }
     });
     let contact = format!("{} --secret-file secret", remote(one));
-    for line in [
-        format!("client --node {contact} qsize 1"),
-        format!("node --join {contact}"),
-    ] {
+    for line in [format!("client --node {contact} qsize 1"), format!("node --join {contact}")] {
         assert!(other.ftq(2, &line).contains("add --no-tls"), "{line}");
     }
-    wait_until("the reason", || {
-        one.ftq(2, "client --patience 0.5 qsize 1").contains("does not use TLS")
-    });
+    wait_until("the reason", || one.ftq(2, "client --patience 0.5 qsize 1").contains("does not use TLS"));
     let first_bytes = first_bytes.lock().unwrap();
     assert!(!first_bytes.is_empty() && first_bytes.iter().all(|byte| *byte == TLS_HANDSHAKE));
 }
@@ -168,18 +144,11 @@ fn no_program_sends_plaintext_to_a_server_that_refuses_tls() {
 fn a_cluster_without_tls_stays_so_and_says_it() {
     let [one, other] = &Machine::several(1);
     assert!(configure(&[one], &[other], "--no-tls").contains("not encrypted"));
-    assert!(
-        one.ftq(0, &format!("configure {}", remote(one)))
-            .contains("not encrypted")
-    );
+    assert!(one.ftq(0, &format!("configure {}", remote(one))).contains("not encrypted"));
     assert!(ClusterConfig::read(&one.file()).unwrap().tls.is_none());
     let _first = start(one, "--id 1");
     one.shows("/health/ready", "ok\n");
-    let contact = format!(
-        "{} --secret-file {} --no-tls",
-        remote(one),
-        other.path("secret").display()
-    );
+    let contact = format!("{} --secret-file {} --no-tls", remote(one), other.path("secret").display());
     assert_eq!(other.ask(&format!("--node {contact} create_queue 7")), "1");
     let _second = start(other, &format!("--join {contact} --advertise {}", remote(other)));
     other.shows("/health/ready", "ok\n");

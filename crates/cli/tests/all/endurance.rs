@@ -86,10 +86,7 @@ fn servers() {
     let seed = setting("FTQUEUE_SEED").unwrap_or_else(|| UNIX_EPOCH.elapsed().unwrap().as_secs());
     println!("\nthe same faults again: cargo xtask endure --servers --minutes {minutes} --seed {seed}");
     let length = Duration::from_secs(minutes * 60);
-    let mut report = Report {
-        is_long: length >= LONG,
-        failures: Vec::new(),
-    };
+    let mut report = Report { is_long: length >= LONG, failures: Vec::new() };
     let deployment = Deployment::new();
     let mut faults = Faults::new(&deployment, seed);
 
@@ -137,18 +134,12 @@ fn servers() {
     println!("third part, with further members:");
     report.add(last.ledger().check_all(&last.drain()));
     let warnings = stop(supervisor, &deployment, &mut report).warnings;
-    report.check(
-        !warnings.contains("violated"),
-        format!("warnings of the supervisor: {warnings:?}"),
-    );
+    report.check(!warnings.contains("violated"), format!("warnings of the supervisor: {warnings:?}"));
     check_memory(&third, &mut report);
     deployment.store("check", &[]);
 
     println!("whole run:\nfaults that took effect: {faults}");
-    let (time, pause) = (
-        (first.time + second.time + third.time).as_secs_f64(),
-        pause.as_secs_f64(),
-    );
+    let (time, pause) = ((first.time + second.time + third.time).as_secs_f64(), pause.as_secs_f64());
     let operations = first.answered + second.answered + third.answered;
     let rate = operations as f64 / time;
     report.check_if_long(
@@ -190,10 +181,7 @@ struct Stopped {
 /// Ends the cluster with SIGTERM.
 fn stop(supervisor: Supervisor<'_>, deployment: &Deployment, report: &mut Report) -> Stopped {
     let took = supervisor.terminate();
-    report.check_if_long(
-        took <= SIGTERM_MAX,
-        format!("SIGTERM ended all processes in {took:.2?}"),
-    );
+    report.check_if_long(took <= SIGTERM_MAX, format!("SIGTERM ended all processes in {took:.2?}"));
     Stopped {
         file: fs::read(deployment.path("run.ftq")).unwrap(),
         warnings: fs::read_to_string(deployment.path("cluster.err")).unwrap(),
@@ -230,10 +218,7 @@ fn check_recording(measured: &Measurements, file: &[u8], report: &mut Report) {
 }
 
 fn check_memory(measured: &Measurements, report: &mut Report) {
-    for (name, samples) in [
-        ("the supervisor", &measured.supervisor),
-        ("the largest node", &measured.node),
-    ] {
+    for (name, samples) in [("the supervisor", &measured.supervisor), ("the largest node", &measured.node)] {
         let [first, middle, last] = monitor::peaks(samples);
         let result = format!("peak memory of {name} in each third: {first}, {middle} and {last} MiB");
         if first.max(middle).max(last) > MEMORY_MAX {
@@ -243,8 +228,5 @@ fn check_memory(measured: &Measurements, report: &mut Report) {
             report.check_if_long(last <= first.max(middle) * 11 / 10 + 4, result);
         }
     }
-    println!(
-        "measured the longest time without any answer was {:.2?}",
-        measured.longest_silence
-    );
+    println!("measured the longest time without any answer was {:.2?}", measured.longest_silence);
 }

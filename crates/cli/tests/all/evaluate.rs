@@ -23,11 +23,7 @@ fn the_pdf_has_real_text() {
     evaluate(&["leader", "--against", "simulator"], &out).succeed();
     let script = "import sys, pypdf\nfor page in pypdf.PdfReader(sys.argv[1]).pages: print(page.extract_text())";
     let text = python().args(["-c", script]).arg(out.join("report.pdf")).succeed();
-    for part in [
-        "With and without the loss of the leader",
-        "milliseconds from when a push was due",
-        "leader lost",
-    ] {
+    for part in ["With and without the loss of the leader", "milliseconds from when a push was due", "leader lost"] {
         assert!(text.contains(part), "{part:?} is not in\n{text}");
     }
 }
@@ -82,10 +78,7 @@ fn small_pushes_to_memory_are_faster_than_big_ones_to_disks() {
     assert_eq!([0, 1].map(|scenario| figure(scenario, "unanswered")), [0.0, 0.0]);
     for scenario in ["processes-small", "processes-big"] {
         let kept = out.join("runs").join(scenario);
-        assert!(
-            kept.join("run.ftq").is_file() && kept.join("node-5.log").is_file(),
-            "{scenario}"
-        );
+        assert!(kept.join("run.ftq").is_file() && kept.join("node-5.log").is_file(), "{scenario}");
     }
 }
 
@@ -106,16 +99,7 @@ fn the_rate_rises_until_the_latency_breaks() {
     let clusters = [1, 3].map(|nodes| format!("[[highest_throughput]]\nnodes = {nodes}\nstorage = \"memory\"\n"));
     let file = scenarios_in(folder.path(), "one", &clusters.concat());
     let out = folder.path().join("out");
-    let mut command = ftq_command(&[
-        "evaluate",
-        "--turns",
-        "2",
-        "--seconds",
-        "1",
-        "--scenarios",
-        &file,
-        "--out",
-    ]);
+    let mut command = ftq_command(&["evaluate", "--turns", "2", "--seconds", "1", "--scenarios", &file, "--out"]);
     let printed = command.arg(&out).args(["--against", "processes,simulator"]).succeed();
     let read = |name: &str| fs::read_to_string(out.join(name)).unwrap();
     let data: Value = serde_json::from_str(&read("evaluation.json")).unwrap();
@@ -132,11 +116,7 @@ fn the_rate_rises_until_the_latency_breaks() {
         let rows = read("highest_throughput.csv");
         let of_cluster = format!("processes,{},memory,", ramp["nodes"]);
         assert_eq!(rows.matches(&of_cluster).count(), steps.len());
-        for text in [
-            &printed,
-            &read("report.html"),
-            &read("plots/processes-highest-throughput.svg"),
-        ] {
+        for text in [&printed, &read("report.html"), &read("plots/processes-highest-throughput.svg")] {
             assert!(text.contains(name), "{text}");
         }
     }
@@ -162,10 +142,7 @@ fn a_name_without_a_font_gets_advice_and_stays_text() {
     let ended = command.env("FONTCONFIG_FILE", fonts).run();
     let said = String::from_utf8_lossy(&ended.stderr);
     assert!(ended.status.success(), "{said}");
-    assert!(
-        said.contains("can draw “点节”") && said.contains("Install a font"),
-        "{said}"
-    );
+    assert!(said.contains("can draw “点节”") && said.contains("Install a font"), "{said}");
     for name in ["report.html", "plots/simulator-latency.svg"] {
         let text = fs::read_to_string(out.join(name)).unwrap();
         assert!(text.contains("节点 &lt;b&gt;") && !text.contains("节点 <b>"), "{name}");

@@ -15,9 +15,7 @@ use crate::tools::{FTQ, ftq_command, typed};
 /// The commands whose examples run for long, or need a tool.
 const SLOW: [&str; 6] = ["sim", "fuzz", "ablations", "explore", "completions", "man"];
 /// The commands whose examples start servers or a browser, or need a program or the logs of a person.
-const OTHERS: [&str; 10] = [
-    "open", "cluster", "node", "page", "front", "health", "evaluate", "check", "test", "lab",
-];
+const OTHERS: [&str; 10] = ["open", "cluster", "node", "page", "front", "health", "evaluate", "check", "test", "lab"];
 
 fn help_of(words: &str) -> String {
     let words = Vec::from_iter(words.split_whitespace().chain(["--help"]));
@@ -28,9 +26,7 @@ fn help_of(words: &str) -> String {
 fn commands(words: &str) -> Vec<String> {
     let (help, mut found) = (help_of(words), Vec::new());
     for list in help.split("\n\n").filter(|list| list.starts_with("Commands")) {
-        let names = list
-            .lines()
-            .filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
+        let names = list.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next());
         for name in names.filter(|name| !["", "help"].contains(name)) {
             let command = format!("{words} {name}").trim().to_owned();
             found.extend(commands(&command));
@@ -43,9 +39,7 @@ fn commands(words: &str) -> Vec<String> {
 /// Returns the examples of a help text, without their descriptions.
 fn examples(words: &str) -> Vec<String> {
     let help = help_of(words);
-    let lines = help
-        .lines()
-        .filter_map(|line| line.strip_prefix("  ")?.split("  ").next());
+    let lines = help.lines().filter_map(|line| line.strip_prefix("  ")?.split("  ").next());
     let examples = lines.filter(|line| line.starts_with("ftq ") || line.contains("(ftq "));
     examples.map(str::to_owned).collect()
 }
@@ -56,10 +50,7 @@ pub(crate) fn run_in(shell: &str, lines: &str, folder: &Path) -> (i32, String) {
     let path = format!("{programs}:{}", std::env::var("PATH").unwrap());
     let mut shell = command(shell);
     shell.args(["-ec", lines]).env("PATH", path).env("no_proxy", "*");
-    let output = shell
-        .current_dir(folder)
-        .start()
-        .finish_within(Duration::from_secs(3_000));
+    let output = shell.current_dir(folder).start().finish_within(Duration::from_secs(3_000));
     let printed = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     (output.status.code().unwrap(), printed)
 }
@@ -160,21 +151,12 @@ fn servers_show_how_to_push_and_copy_only_a_plain_host() {
         let guide = get(address, "Accept", "*/*");
         assert!(guide.contains(&format!("'{address}/v1/queues/1/pop'")), "{guide}");
         let again = get(&format!("{address}/v1/queues"), "Accept", "text/html");
-        let differences = guide
-            .lines()
-            .zip(again.lines())
-            .filter(|(first, second)| first != second);
+        let differences = guide.lines().zip(again.lines()).filter(|(first, second)| first != second);
         let changed: Vec<&str> = differences.map(|(first, _)| first).collect();
-        assert!(
-            matches!(changed[..], [pop] if pop.contains("Idempotency-Key: ")),
-            "{guide}{again}"
-        );
+        assert!(matches!(changed[..], [pop] if pop.contains("Idempotency-Key: ")), "{guide}{again}");
         for host in ["it's", "a b", "$HOME", "<b>", &"a".repeat(300)] {
             let guide = get(address, "Host", host);
-            assert!(
-                !guide.contains(host) && guide.contains("do not work at this address"),
-                "{guide}"
-            );
+            assert!(!guide.contains(host) && guide.contains("do not work at this address"), "{guide}");
         }
     }
 }
@@ -202,10 +184,7 @@ fn the_commands_that_a_server_shows_work_when_copied() {
         assert!(!guide.contains(TOKEN), "{guide}");
         let lines = Vec::from_iter(guide.lines().filter(|line| line.starts_with("  ")));
         let (_, printed) = run_in("sh", &lines.join("\n"), servers.folder());
-        assert!(
-            printed.starts_with(r#"{"qid":1}{"pushed":2}{"item":42}{"openapi""#),
-            "{guide}: {printed}"
-        );
+        assert!(printed.starts_with(r#"{"qid":1}{"pushed":2}{"item":42}{"openapi""#), "{guide}: {printed}");
 
         // The refusal of a pop without a key has a command, which is copied from the raw JSON here.
         let pop = lines.iter().find(|line| line.contains("/pop")).unwrap();

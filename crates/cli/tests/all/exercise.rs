@@ -18,8 +18,7 @@ const PAGE: &str = include_str!("../../../../docs/operate/first-steps.md");
 
 /// Returns the code blocks of the page that have this language.
 fn blocks(language: &str) -> impl Iterator<Item = &'static str> {
-    PAGE.split("```")
-        .filter_map(move |block| block.strip_prefix(language)?.strip_prefix('\n'))
+    PAGE.split("```").filter_map(move |block| block.strip_prefix(language)?.strip_prefix('\n'))
 }
 
 /// Returns a line without the numbers of nodes and terms, which chance decides in an election.
@@ -50,17 +49,11 @@ struct Terminals {
 
 impl Terminals {
     fn new() -> Terminals {
-        Terminals {
-            nodes: BTreeMap::new(),
-            folder: tempfile::tempdir().unwrap(),
-            host: own_host(),
-        }
+        Terminals { nodes: BTreeMap::new(), folder: tempfile::tempdir().unwrap(), host: own_host() }
     }
 
     fn run(&self, line: &str) -> String {
-        typed(&line.replace("127.0.0.1", &self.host), self.folder.path())
-            .code_and_text()
-            .1
+        typed(&line.replace("127.0.0.1", &self.host), self.folder.path()).code_and_text().1
     }
 
     fn start(&mut self, line: &str) {
@@ -77,9 +70,7 @@ impl Terminals {
         let has_lines = |node: &Process| {
             let printed = node.printed();
             let mut messages = printed.lines().filter_map(|line| Some(line.split_once(" INFO ")?.1));
-            lines
-                .iter()
-                .all(|line| messages.any(|message| fits(&without_chance(message), line)))
+            lines.iter().all(|line| messages.any(|message| fits(&without_chance(message), line)))
         };
         // Chance also decides which node wins, and which has the best log.
         wait_until(&block, || match command {
@@ -115,15 +106,7 @@ impl Terminals {
 
     /// Returns the states of all running nodes, if all answer.
     fn states(&self) -> Option<Vec<State>> {
-        let state = |id: &u8| {
-            agent()
-                .get(self.url(*id) + "/health/state")
-                .call()
-                .ok()?
-                .body_mut()
-                .read_json()
-                .ok()
-        };
+        let state = |id: &u8| agent().get(self.url(*id) + "/health/state").call().ok()?.body_mut().read_json().ok();
         self.nodes.keys().map(state).collect()
     }
 
@@ -155,10 +138,7 @@ fn five_nodes_start_one_by_one_and_lose_their_leaders() {
     for (block, count) in shown[..2].iter().zip(1..) {
         terminals.show(block);
         let line = terminals.nodes[&1].line(&format!("Founders that answer: {count} of 5; a new cluster needs 3"));
-        assert!(
-            line.ends_with(health(&terminals.url(1)).trim_start_matches("ok, but").trim()),
-            "{line}"
-        );
+        assert!(line.ends_with(health(&terminals.url(1)).trim_start_matches("ok, but").trim()), "{line}");
         assert!(terminals.all_stand().iter().all(|state| state.term == Term(0)));
     }
     assert!(!terminals.nodes[&1].printed().contains("WARN"));
@@ -190,9 +170,7 @@ fn terms_rise_with_the_raft_of_the_paper() {
     let commands = terminals.configure(blocks("sh").nth(1).unwrap());
     terminals.show(blocks("text").last().unwrap());
     wait_until("its term rises", || {
-        terminals
-            .states()
-            .is_some_and(|states| states[0].role == Role::Candidate && states[0].term > Term(5))
+        terminals.states().is_some_and(|states| states[0].role == Role::Candidate && states[0].term > Term(5))
     });
     commands[1..3].iter().for_each(|command| terminals.start(command));
     terminals.told_leader();
@@ -202,19 +180,12 @@ fn terms_rise_with_the_raft_of_the_paper() {
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn the_help_starts_a_node_with_either_raft() {
     for command in ["node", "configure"] {
-        for (after, said) in [
-            ("Examples:", "asks for pre-votes"),
-            ("in which a lone node", "now in term 2"),
-        ] {
+        for (after, said) in [("Examples:", "asks for pre-votes"), ("in which a lone node", "now in term 2")] {
             let (mut terminals, lines) = (Terminals::new(), examples(command, after));
             assert!(terminals.run(&lines[1]).contains("begin with `ftq configure --help`"));
             assert!(terminals.run(&lines[0]).starts_with("Created"));
             let health = &examples("health", "Example:")[0];
-            assert!(
-                terminals
-                    .run(health)
-                    .contains("start it:  ftq node --config cluster.toml --id 1")
-            );
+            assert!(terminals.run(health).contains("start it:  ftq node --config cluster.toml --id 1"));
             terminals.start(&lines[1]);
             terminals.nodes[&1].line(said);
             let again = terminals.run(&examples(command, "in which a lone node")[0]);
@@ -268,9 +239,7 @@ fn the_walk_through_has_its_output() {
         } else if let Some(job) = line.strip_prefix("kill -9 %") {
             terminals.nodes.remove(&job.parse().unwrap()).unwrap();
         } else if let Some(folders) = line.strip_prefix("rm -r ") {
-            folders
-                .split(' ')
-                .for_each(|folder| fs::remove_dir_all(terminals.folder.path().join(folder)).unwrap());
+            folders.split(' ').for_each(|folder| fs::remove_dir_all(terminals.folder.path().join(folder)).unwrap());
         } else if line.starts_with("ftq health") {
             wait_until(step, || fits(&terminals.run(line), expected));
         } else {

@@ -23,14 +23,7 @@ fn read(response: Result<Response<ureq::Body>, ureq::Error>) -> (u16, Value) {
     let mut response = response.unwrap();
     let kind = response.headers()["content-type"].to_str().unwrap().to_owned();
     let is_problem = response.status().as_u16() >= 400;
-    assert_eq!(
-        kind,
-        if is_problem {
-            "application/problem+json"
-        } else {
-            "application/json"
-        }
-    );
+    assert_eq!(kind, if is_problem { "application/problem+json" } else { "application/json" });
     (response.status().as_u16(), response.body_mut().read_json().unwrap())
 }
 
@@ -49,16 +42,12 @@ pub(crate) fn get(address: &str, path: &str) -> (u16, Value) {
 /// Returns the URL of each node.
 pub(crate) fn addresses(servers: &Servers) -> Vec<String> {
     let nodes = servers.config.nodes.iter();
-    nodes
-        .map(|node| format!("http://{}:{}", node.host, node.port))
-        .collect()
+    nodes.map(|node| format!("http://{}:{}", node.host, node.port)).collect()
 }
 
 /// Starts a front end. Returns it with its URL.
 pub(crate) fn front(servers: &Servers) -> (Process, String) {
-    let front = ftq_command(&["front", "--listen", "127.0.0.1:0", "--config"])
-        .arg(servers.file())
-        .start();
+    let front = ftq_command(&["front", "--listen", "127.0.0.1:0", "--config"]).arg(servers.file()).start();
     let line = front.line("Queues over HTTP:");
     let address = line.split("  ").nth(1).unwrap().trim();
     (front, address.to_owned())
@@ -91,33 +80,18 @@ fn a_write_with_a_key_is_applied_once() {
     let nodes = addresses(&servers);
     let made = post(&front, "/v1/queues", Some("make"), &json!({ "label": 7 }));
     assert_eq!(made, (201, json!({ "qid": 1 })));
-    assert_eq!(
-        post(&nodes[0], "/v1/queues", Some("make"), &json!({ "label": 7 })),
-        made
-    );
+    assert_eq!(post(&nodes[0], "/v1/queues", Some("make"), &json!({ "label": 7 })), made);
     let (status, taken) = post(&nodes[1], "/v1/queues", None, &json!({ "label": 7 }));
-    assert_eq!(
-        (status, &taken["type"], &taken["qid"]),
-        (409, &json!("urn:ftqueue:label-taken"), &json!(1))
-    );
+    assert_eq!((status, &taken["type"], &taken["qid"]), (409, &json!("urn:ftqueue:label-taken"), &json!(1)));
     for node in &nodes {
-        assert_eq!(
-            post(node, "/v1/queues/1/items", Some("push"), &json!({ "items": [-42] })).0,
-            201
-        );
+        assert_eq!(post(node, "/v1/queues/1/items", Some("push"), &json!({ "items": [-42] })).0, 201);
     }
     servers.supervisor.kill(leader);
-    assert_eq!(
-        post(&front, "/v1/queues/1/items", Some("push"), &json!({ "items": [-42] })).0,
-        201
-    );
+    assert_eq!(post(&front, "/v1/queues/1/items", Some("push"), &json!({ "items": [-42] })).0, 201);
     assert_eq!(get(&front, "/v1/queues/1/size"), (200, json!({ "size": 1 })));
     assert_eq!(get(&front, "/v1/queues/1/top"), (200, json!({ "item": -42 })));
     for _ in 0..2 {
-        assert_eq!(
-            post(&front, "/v1/queues/1/pop", Some("pop"), &json!(null)),
-            (200, json!({ "item": -42 }))
-        );
+        assert_eq!(post(&front, "/v1/queues/1/pop", Some("pop"), &json!(null)), (200, json!({ "item": -42 })));
     }
     let (status, empty) = post(&front, "/v1/queues/1/pop", Some("next-pop"), &json!(null));
     assert_eq!((status, &empty["type"]), (409, &json!("urn:ftqueue:queue-empty")));
@@ -125,10 +99,7 @@ fn a_write_with_a_key_is_applied_once() {
     // A queue holds 100,000 items, and a push adds all of its items or none.
     let many = |count: i64| json!({ "items": (0..count).collect::<Vec<i64>>() });
     for _ in 0..99 {
-        assert_eq!(
-            post(&front, "/v1/queues/1/items", None, &many(1_000)),
-            (201, json!({ "pushed": 1_000 }))
-        );
+        assert_eq!(post(&front, "/v1/queues/1/items", None, &many(1_000)), (201, json!({ "pushed": 1_000 })));
     }
     assert_eq!(post(&front, "/v1/queues/1/items", None, &many(999)).0, 201);
     let (status, full) = post(&front, "/v1/queues/1/items", None, &many(2));
@@ -154,30 +125,16 @@ fn items_are_exact() {
     assert_eq!(post(node, "/v1/queues", None, &json!({ "label": 7 })).0, 201);
     let items = json!({ "items": ["9007199254740993", 9_007_199_254_740_993_i64] });
     assert_eq!(post(node, "/v1/queues/1/items", None, &items).0, 201);
-    let (status, problem) = post(
-        node,
-        "/v1/queues/1/items",
-        None,
-        &json!({ "items": [1.247_088_365_634_758_1e18] }),
-    );
+    let (status, problem) = post(node, "/v1/queues/1/items", None, &json!({ "items": [1.247_088_365_634_758_1e18] }));
     let detail = problem["detail"].as_str().unwrap();
     assert!(status == 400 && detail.contains("may have been rounded"), "{problem}");
     let (number, text) = (json!(9_007_199_254_740_993_i64), json!("9007199254740993"));
     assert_eq!(get(node, "/v1/queues/1/top"), (200, json!({ "item": number })));
-    assert_eq!(
-        get(node, "/v1/queues/1/top?numbers=text"),
-        (200, json!({ "item": text }))
-    );
-    assert_eq!(
-        post(node, "/v1/queues/1/pop?numbers=txt", Some("typo"), &json!(null)).0,
-        400
-    );
+    assert_eq!(get(node, "/v1/queues/1/top?numbers=text"), (200, json!({ "item": text })));
+    assert_eq!(post(node, "/v1/queues/1/pop?numbers=txt", Some("typo"), &json!(null)).0, 400);
     for (query, item) in [("?numbers=text", &text), ("", &number)] {
         let path = format!("/v1/queues/1/pop{query}");
-        assert_eq!(
-            post(node, &path, Some(&path), &json!(null)),
-            (200, json!({ "item": item }))
-        );
+        assert_eq!(post(node, &path, Some(&path), &json!(null)), (200, json!({ "item": item })));
     }
 }
 
@@ -198,18 +155,8 @@ fn invalid_requests_get_a_problem() {
             404,
             "no queue has this id. Create one with create_queue: POST /v1/queues",
         ),
-        (
-            "/v1/queues/9/items",
-            json!({ "items": [] }),
-            400,
-            "one push adds 1 to 1000",
-        ),
-        (
-            "/v1/queues/1/items",
-            json!({ "items": ["x".repeat(40_000)] }),
-            413,
-            "length limit of 32768 bytes",
-        ),
+        ("/v1/queues/9/items", json!({ "items": [] }), 400, "one push adds 1 to 1000"),
+        ("/v1/queues/1/items", json!({ "items": ["x".repeat(40_000)] }), 413, "length limit of 32768 bytes"),
     ] {
         let (found, problem) = post(node, path, None, &body);
         let detail = problem["detail"].as_str().unwrap();
@@ -218,17 +165,11 @@ fn invalid_requests_get_a_problem() {
     let (status, problem) = get(node, "/v1/queues");
     assert_eq!((status, &problem["type"]), (405, &json!("urn:ftqueue:method")));
     let url = format!("{node}/v1/queues/1/size");
-    assert_eq!(
-        read(agent().get(&url).header("Origin", "http://a.example").call()).0,
-        403
-    );
+    assert_eq!(read(agent().get(&url).header("Origin", "http://a.example").call()).0, 403);
     assert_eq!(read(agent().get(&url).header("Host", "a.example").call()).0, 403);
     // This machine, so only the queue is missing.
     assert_eq!(read(agent().get(&url).header("Host", "[::1]").call()).0, 404);
-    assert_eq!(
-        read(agent().post(format!("{node}/v1/queues")).send("{\"label\":1}")).0,
-        415
-    );
+    assert_eq!(read(agent().post(format!("{node}/v1/queues")).send("{\"label\":1}")).0, 415);
 }
 
 /// A server does not wait as long for a leader that cannot exist.
@@ -255,9 +196,7 @@ fn a_node_reports_its_metrics() {
         let mut response = agent().get(format!("{node}/metrics")).call().unwrap();
         let text = response.body_mut().read_to_string().unwrap();
         let beats = text.lines().find_map(|line| {
-            line.strip_prefix("ftqueue_messages_sent_total{kind=\"heartbeat\"} ")?
-                .parse::<u64>()
-                .ok()
+            line.strip_prefix("ftqueue_messages_sent_total{kind=\"heartbeat\"} ")?.parse::<u64>().ok()
         });
         (beats > Some(3) && text.contains("\nftqueue_leads 1\n") && text.ends_with("# EOF\n")).then_some(())
     });
@@ -319,11 +258,7 @@ fn the_openapi_document_describes_labels_and_tokens() {
     servers.leader_within(WITHIN);
     let (_, document) = get(&addresses(&servers)[0], "/openapi.json");
     let label = &document["paths"]["/v1/labels/{label}"]["get"]["parameters"][0]["schema"];
-    assert_eq!(
-        (&label["format"], label["maximum"].as_f64()),
-        (&json!("int64"), Some(4_294_967_295.0)),
-        "{label}"
-    );
+    assert_eq!((&label["format"], label["maximum"].as_f64()), (&json!("int64"), Some(4_294_967_295.0)), "{label}");
     let token = &document["components"]["securitySchemes"]["token"];
     assert_eq!(token, &json!({ "type": "http", "scheme": "bearer" }));
     assert_eq!(document["security"], json!([{}, { "token": [] }]));

@@ -45,10 +45,7 @@ fn a_leftover_folder_is_refused_before_the_cluster_changes() {
     other.ask("create_queue 7");
     other.kill_all();
     for (folder, leftover) in [("a", "node-2"), ("b", "node-3")] {
-        let (leftover, data) = (
-            servers.folder().join(folder).join(leftover),
-            servers.folder().join(folder),
-        );
+        let (leftover, data) = (servers.folder().join(folder).join(leftover), servers.folder().join(folder));
         fs::create_dir(data).unwrap();
         fs::rename(other.config.folder_of(NodeId(2)), &leftover).unwrap();
         servers.join(folder, &[]).refuses("is left from an earlier node");
@@ -95,13 +92,8 @@ fn the_repetition_finishes_a_join_that_was_killed_after_the_commit() {
         let second = servers.join("a", more);
         second.says("has joined as");
         assert_eq!(servers.ids(), [1, 2]);
-        let config = ClusterConfig {
-            folder: servers.folder().join("a"),
-            ..ClusterConfig::clone(&servers.config)
-        };
-        eventually(WITHIN, "it is ready", || {
-            server::probe::check_ready(&config, NodeId(2)).ok()
-        });
+        let config = ClusterConfig { folder: servers.folder().join("a"), ..ClusterConfig::clone(&servers.config) };
+        eventually(WITHIN, "it is ready", || server::probe::check_ready(&config, NodeId(2)).ok());
     }
 }
 

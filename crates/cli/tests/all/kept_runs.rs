@@ -26,20 +26,10 @@ fn saved_runs_have_the_same_results() {
     for kept in runs {
         let file = folder().join(kept["name"].as_str().unwrap());
         let replayed = ftq(&["replay", file.to_str().unwrap(), "--json"]);
-        let figures: Value = serde_json::from_slice(&replayed.stdout).unwrap_or_else(|_| {
-            panic!(
-                "{}: {}\n{ADVICE}",
-                kept["name"],
-                String::from_utf8_lossy(&replayed.stderr)
-            )
-        });
+        let figures: Value = serde_json::from_slice(&replayed.stdout)
+            .unwrap_or_else(|_| panic!("{}: {}\n{ADVICE}", kept["name"], String::from_utf8_lossy(&replayed.stderr)));
         let hashes = (&figures["trace_hash"], &figures["state_hash"]);
-        assert_eq!(
-            hashes,
-            (&kept["hashes"]["trace"], &kept["hashes"]["state"]),
-            "{}: {ADVICE}",
-            kept["name"]
-        );
+        assert_eq!(hashes, (&kept["hashes"]["trace"], &kept["hashes"]["state"]), "{}: {ADVICE}", kept["name"]);
     }
 }
 
@@ -55,10 +45,7 @@ fn a_saved_run_is_the_one_that_its_seed_draws() {
         let again = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("again-{name}"));
         let made = ftq(&[&args[..], &["--trace", again.to_str().unwrap()]].concat());
         assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
-        let (kept, again) = (
-            std::fs::read(folder().join(name)).unwrap(),
-            std::fs::read(again).unwrap(),
-        );
+        let (kept, again) = (std::fs::read(folder().join(name)).unwrap(), std::fs::read(again).unwrap());
         assert!(kept == again, "{name}: {ADVICE}");
     }
 }

@@ -37,18 +37,14 @@ fn attempt_late(key: &str) {
     let frozen = servers.supervisor.pid(NodeId(3)).unwrap();
     send("STOP", frozen);
     let mut late = Connection::open(&nodes[2]).unwrap();
-    late.send(&format!("POST {POP}"), &format!("Idempotency-Key: {key}\r\n"))
-        .unwrap();
+    late.send(&format!("POST {POP}"), &format!("Idempotency-Key: {key}\r\n")).unwrap();
     let pop = || post(&nodes[0], POP, Some(key), &json!(null)).0;
     let refusal = eventually(WITHIN, "an answer", || Some(pop()).filter(|status| *status < 500));
     assert_eq!(refusal, 409);
     assert_eq!(post(&nodes[0], PUSH, None, &json!({ "items": [42] })).0, 201);
     send("CONT", frozen);
     assert_eq!((late.status().unwrap(), pop()), (409, 409));
-    assert_eq!(
-        post(&nodes[1], POP, Some("new"), &json!(null)),
-        (200, json!({ "item": 42 }))
-    );
+    assert_eq!(post(&nodes[1], POP, Some("new"), &json!(null)), (200, json!({ "item": 42 })));
 }
 
 #[test]
@@ -65,12 +61,7 @@ fn the_first_answer_outlives_a_restart() {
     let servers = servers.start_all();
     servers.wait_until_ready(1);
     assert_eq!(
-        [
-            push("\"too early\"", 1),
-            push("\"a b\"", 2),
-            push("\"a b\"", 3),
-            push("a b", 4)
-        ],
+        [push("\"too early\"", 1), push("\"a b\"", 2), push("\"a b\"", 3), push("a b", 4)],
         [404, 201, 422, 400]
     );
     assert_eq!(get(node, "/v1/queues/1/size"), (200, json!({ "size": 1 })));
@@ -123,10 +114,7 @@ fn a_replayed_refusal_says_so_on_every_server_and_under_another_leader() {
             let (_, again) = post(node, path, Some(key), body);
             assert_eq!((&again["type"], &again["replayed"]), (&first["type"], &json!(true)));
             let detail = again["detail"].as_str().unwrap();
-            assert!(
-                detail.contains("replay") && detail.contains("needs a new key"),
-                "{detail}"
-            );
+            assert!(detail.contains("replay") && detail.contains("needs a new key"), "{detail}");
         }
     }
 }
@@ -147,14 +135,8 @@ fn use_all_keys(config: &ClusterConfig) {
     let keys: Vec<u64> = (0..KEYS_MAX as u64).collect();
     for batch in keys.chunks(AT_ONCE) {
         for &key in batch {
-            let request = Request::OpenKeyedSession {
-                nonce: key,
-                key,
-                elapsed_ms: 0,
-            };
-            socket
-                .write(Message::binary(codec::encode(&(RequestId(key), request))))
-                .unwrap();
+            let request = Request::OpenKeyedSession { nonce: key, key, elapsed_ms: 0 };
+            socket.write(Message::binary(codec::encode(&(RequestId(key), request)))).unwrap();
         }
         socket.flush().unwrap();
         let mut opened = 0;
@@ -178,13 +160,7 @@ fn the_refusal_at_the_limit_of_keys_names_ways_that_work() {
     let node = &addresses(&servers)[0];
     let (status, problem) = post(node, POP, Some("one-too-many"), &json!(null));
     let detail = problem["detail"].as_str().unwrap();
-    for way in [
-        "limit of 250000",
-        "items at once",
-        "`ftq client`",
-        "without a key",
-        "delivery=at-most-once",
-    ] {
+    for way in ["limit of 250000", "items at once", "`ftq client`", "without a key", "delivery=at-most-once"] {
         assert!(status == 503 && detail.contains(way), "{problem}");
     }
     assert_eq!(post(node, PUSH, None, &json!({ "items": [1, 2] })).0, 201);

@@ -23,10 +23,8 @@ fn manifests() -> Vec<PathBuf> {
 #[test]
 #[ignore = "needs Python: cargo xtask test --only tools"]
 fn the_manifests_are_valid() {
-    let (code, output_text) = python()
-        .args(["-m", "kubernetes_validate", "--strict"])
-        .args(manifests())
-        .code_and_text();
+    let (code, output_text) =
+        python().args(["-m", "kubernetes_validate", "--strict"]).args(manifests()).code_and_text();
     assert_eq!(code, 0, "{output_text}");
     assert_eq!(output_text.matches("passed for resource").count(), 7, "{output_text}");
 }
@@ -43,9 +41,7 @@ fn ftq_accepts_the_arguments_of_its_containers() {
             let Some(args) = line.trim().strip_prefix("args: ") else {
                 continue;
             };
-            let args = args
-                .replace("$(JOB_COMPLETION_INDEX)", "0")
-                .replace("/found/", "/nowhere/at/all/");
+            let args = args.replace("$(JOB_COMPLETION_INDEX)", "0").replace("/found/", "/nowhere/at/all/");
             let args: Vec<String> = serde_json::from_str(&args).unwrap();
             let output = command(FTQ).args(&args).env("FTQUEUE_CONFIG", &nowhere).run();
             let output_text = String::from_utf8_lossy(&output.stderr);
@@ -82,9 +78,7 @@ fn a_pod_is_ready_when_its_node_has_a_leader_with_and_without_tls() {
             let output = probe.run();
             let why = "Node 1 is not ready: this node knows no leader. Voters that answer and can vote: 1 of 3; an election \
                        needs 2. Start Node 2, Node 3, or check why they do not answer. Node 2, Node 3: Connection refused";
-            String::from_utf8_lossy(&output.stderr)
-                .contains(why)
-                .then_some(output.status.code())
+            String::from_utf8_lossy(&output.stderr).contains(why).then_some(output.status.code())
         });
         assert_eq!(code, Some(2));
         servers.supervisor.start(NodeId(2)).unwrap();
@@ -139,11 +133,7 @@ fn the_wait_for_the_job_ends_whether_it_fails_or_not() {
         server.local_addr().unwrap()
     );
     std::thread::spawn(move || server.incoming().for_each(drop));
-    let check = wait_for_job()
-        .split_once("; do")
-        .unwrap()
-        .0
-        .replace("get job/ftqueue-fuzz", &local);
+    let check = wait_for_job().split_once("; do").unwrap().0.replace("get job/ftqueue-fuzz", &local);
     assert!(check.contains("--local"), "{check}");
     for (conditions, ends) in [
         (&[][..], false),
@@ -151,10 +141,7 @@ fn the_wait_for_the_job_ends_whether_it_fails_or_not() {
         (&["FailureTarget", "Failed"], true),
         (&["SuccessCriteriaMet", "Complete"], true),
     ] {
-        let conditions: Vec<_> = conditions
-            .iter()
-            .map(|kind| json!({ "type": kind, "status": "True" }))
-            .collect();
+        let conditions: Vec<_> = conditions.iter().map(|kind| json!({ "type": kind, "status": "True" })).collect();
         let status = json!({ "conditions": conditions });
         let job = json!({ "apiVersion": "batch/v1", "kind": "Job", "metadata": { "name": "a" }, "status": status });
         fs::write(folder.path().join("job.json"), job.to_string()).unwrap();

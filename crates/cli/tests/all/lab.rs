@@ -61,29 +61,21 @@ fn lab_with_daemons(changes: &[(&str, &str)]) -> TempDir {
 /// Returns the path and the content of each file below `src`.
 fn files_of(lab: &TempDir) -> Vec<(PathBuf, Vec<u8>)> {
     let all = WalkDir::new(lab.path().join("src")).sort_by_file_name().into_iter();
-    all.map(|entry| entry.unwrap().into_path())
-        .map(|path| (path.clone(), fs::read(path).unwrap_or_default()))
-        .collect()
+    all.map(|entry| entry.unwrap().into_path()).map(|path| (path.clone(), fs::read(path).unwrap_or_default())).collect()
 }
 
 #[track_caller]
 fn assert_says(result: &Value, expected: &[(&str, &str)]) {
     for (place, words) in expected {
-        let text = result
-            .pointer(&format!("/tests/{place}"))
-            .map(|it| it.as_str().map_or(it.to_string(), str::to_owned));
-        assert!(
-            text.is_some_and(|text| text.contains(words)),
-            "{place} lacks {words:?}: {result:#}"
-        );
+        let text =
+            result.pointer(&format!("/tests/{place}")).map(|it| it.as_str().map_or(it.to_string(), str::to_owned));
+        assert!(text.is_some_and(|text| text.contains(words)), "{place} lacks {words:?}: {result:#}");
     }
 }
 
 fn ftq_lab(folder: &Path, arguments: &[&str]) -> Command {
     let mut ftq = ftq_command(&["lab", "--out", "runs"]);
-    ftq.args(arguments)
-        .current_dir(folder)
-        .env("GOCACHE", temporary("go-cache"));
+    ftq.args(arguments).current_dir(folder).env("GOCACHE", temporary("go-cache"));
     ftq
 }
 
@@ -104,18 +96,11 @@ fn assert_refuses(ftq: &mut Command, words: &str) {
 fn a_correct_lab_is_recorded_and_not_accused_in_each_layout() {
     let newer = [("raft/config.go", "raft/server.go"), ("src/raft/", "src/raft1/")];
     let without_module = [("go.mod", "unused"), ("lab/labrpc", "../labrpc")];
-    for lab in [
-        lab_with(&[]),
-        lab_with(&newer),
-        lab_with(&without_module),
-        lab_with_daemons(&[]),
-    ] {
+    for lab in [lab_with(&[]), lab_with(&newer), lab_with(&without_module), lab_with_daemons(&[])] {
         let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Correct"]).run());
         assert_eq!((code, verdicts(&result)), (0, vec!["ok"; 4]), "{result}");
         let run = fs::read_to_string(lab.path().join("runs/TestCorrect.jsonl")).unwrap();
-        for kind in [
-            "start", "fault", "heal", "vote", "append", "commit", "apply", "snapshot", "note",
-        ] {
+        for kind in ["start", "fault", "heal", "vote", "append", "commit", "apply", "snapshot", "note"] {
             assert!(run.contains(&format!(r#""kind":"{kind}""#)), "{kind}: {run}");
         }
     }
@@ -127,11 +112,7 @@ fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
     for lab in [lab_with(&[]), lab_with_daemons(&[])] {
         let (before, folder) = (files_of(&lab), lab.path());
         let (code, result) = json_of(&ftq_lab(folder, &["--json", "--", "-run", "Bug"]).run());
-        assert_eq!(
-            (code, verdicts(&result)),
-            (1, vec!["wrong", "fail", "wrong", "wrong", "fail"]),
-            "{result}"
-        );
+        assert_eq!((code, verdicts(&result)), (1, vec!["wrong", "fail", "wrong", "wrong", "fail"]), "{result}");
         assert_says(
             &result,
             &[
@@ -151,10 +132,7 @@ fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
             ],
         );
         let (code, text) = ftq_lab(folder, &["-run", "BugVote"]).code_and_text();
-        assert!(
-            code == 1 && text.contains("WRONG  TestBugVote") && text.contains("RequestVote {"),
-            "{text}"
-        );
+        assert!(code == 1 && text.contains("WRONG  TestBugVote") && text.contains("RequestVote {"), "{text}");
         assert!(text.lines().count() <= 25, "{text}");
         assert!(files_of(&lab) == before);
         assert_eq!(processes_in(folder), 0);
@@ -165,10 +143,7 @@ fn each_planted_bug_is_named_with_its_message_and_no_file_changes() {
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn a_node_that_ends_its_own_process_is_shown_with_its_message_and_its_line() {
     let exit = [
-        (
-            r#"log.Fatalf("node %d gives up", r.me)"#,
-            r#"os.Exit(len("{ os.Exit(1) }"))"#,
-        ),
+        (r#"log.Fatalf("node %d gives up", r.me)"#, r#"os.Exit(len("{ os.Exit(1) }"))"#),
         ("\"encoding/gob\"\n\t\"log\"", "\"encoding/gob\"\n\t\"os\""),
     ];
     for (changes, message, line) in [
@@ -180,11 +155,7 @@ fn a_node_that_ends_its_own_process_is_shown_with_its_message_and_its_line() {
             assert_eq!((code, verdicts(&result)), (1, vec!["fail"]), "{result}");
             assert_says(
                 &result,
-                &[
-                    ("0/go_reports/0/text", message),
-                    ("0/go_reports/0/node", "n1"),
-                    ("0/go_reports/0/evidence/0", line),
-                ],
+                &[("0/go_reports/0/text", message), ("0/go_reports/0/node", "n1"), ("0/go_reports/0/evidence/0", line)],
             );
         }
     }
@@ -193,8 +164,7 @@ fn a_node_that_ends_its_own_process_is_shown_with_its_message_and_its_line() {
 /// Returns the number of processes that work in a folder. Only Linux tells.
 fn processes_in(folder: &Path) -> usize {
     let all = fs::read_dir("/proc").into_iter().flatten().flatten();
-    all.filter(|it| fs::read_link(it.path().join("cwd")).is_ok_and(|cwd| cwd.starts_with(folder)))
-        .count()
+    all.filter(|it| fs::read_link(it.path().join("cwd")).is_ok_and(|cwd| cwd.starts_with(folder))).count()
 }
 
 #[test]
@@ -202,9 +172,7 @@ fn processes_in(folder: &Path) -> usize {
 fn what_a_node_tells_the_tester_is_judged_too() {
     for lab in [lab_with(&[]), lab_with_daemons(&[])] {
         let (code, result) = json_of(&ftq_lab(lab.path(), &["--json", "--", "-run", "Slip|NoNode"]).run());
-        let expected = [
-            "wrong", "wrong", "fail", "wrong", "wrong", "fail", "fail", "ok", "unseen",
-        ];
+        let expected = ["wrong", "wrong", "fail", "wrong", "wrong", "fail", "fail", "ok", "unseen"];
         assert_eq!((code, verdicts(&result)), (1, expected.to_vec()), "{result}");
         assert_says(
             &result,
@@ -234,13 +202,8 @@ fn what_a_node_tells_the_tester_is_judged_too() {
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn a_hang_and_a_race_show_the_students_lines() {
     for lab in [lab_with(&[]), lab_with_daemons(&[])] {
-        let (code, result) = json_of(
-            &ftq_lab(
-                lab.path(),
-                &["--json", "--", "-race", "-timeout", "10s", "-run", "Hang"],
-            )
-            .run(),
-        );
+        let (code, result) =
+            json_of(&ftq_lab(lab.path(), &["--json", "--", "-race", "-timeout", "10s", "-run", "Hang"]).run());
         assert_eq!((code, verdicts(&result)), (1, vec!["fail"]), "{result}");
         assert_says(
             &result,
@@ -255,10 +218,7 @@ fn a_hang_and_a_race_show_the_students_lines() {
         assert_eq!(code, 1, "{result}");
         assert_says(
             &result,
-            &[
-                ("0/go_reports/0/text", "data race"),
-                ("0/go_reports/0/evidence/1", "in race: count++"),
-            ],
+            &[("0/go_reports/0/text", "data race"), ("0/go_reports/0/evidence/1", "in race: count++")],
         );
     }
 }
@@ -272,10 +232,7 @@ fn a_run_that_records_nothing_is_never_ok() {
         let (code, result) = json_of(&ftq.env("GOFLAGS", flags).run());
         assert_eq!((code, verdicts(&result)), (1, vec!["wrong"]), "{flags}");
     }
-    assert_refuses(
-        &mut ftq_lab(lab.path(), &["-cover", "-run", "BugVote"]),
-        "nothing would be recorded",
-    );
+    assert_refuses(&mut ftq_lab(lab.path(), &["-cover", "-run", "BugVote"]), "nothing would be recorded");
     assert_refuses(&mut ftq_lab(lab.path(), &["-run", "NoNode"]), "no RPC was recorded");
 }
 
@@ -297,10 +254,7 @@ fn an_unknown_lab_and_a_missing_go_get_a_sentence() {
     for (change, words) in [
         (("src/labrpc/", "src/net/"), "there is no Raft lab in this folder"),
         (("DeleteServer", "Remove"), "labrpc.go has no func DeleteServer"),
-        (
-            ("raft/raft_test.go", "main/raft1d.go"),
-            "labrpc.go has no call of callf",
-        ),
+        (("raft/raft_test.go", "main/raft1d.go"), "labrpc.go has no call of callf"),
         (("\n", "\r\n"), "Go is not installed"),
     ] {
         let lab = lab_with(&[change]);
@@ -314,11 +268,7 @@ fn our_go_code_is_formatted_and_vetted() {
     assert_eq!(command("gofmt").args(["-l", TESTER]).succeed(), "");
     let lab = lab_with(&[("type reqMsg struct {", "type reqMsg struct { ftqID int64")]);
     for name in ["tap.go", "tap_node.go", "tap_values.go"] {
-        fs::copy(
-            format!("{TESTER}/src/lab/{name}"),
-            lab.path().join("src/labrpc").join(name),
-        )
-        .unwrap();
+        fs::copy(format!("{TESTER}/src/lab/{name}"), lab.path().join("src/labrpc").join(name)).unwrap();
     }
     for lab in [lab, lab_with_daemons(&[])] {
         let mut vet = command("go");
@@ -330,11 +280,6 @@ fn our_go_code_is_formatted_and_vetted() {
 #[test]
 #[ignore = "needs Go: cargo xtask test --only tools"]
 fn the_walk_through_of_a_red_test_has_its_output() {
-    let (page, lab) = (
-        include_str!("../../../../docs/learn/raft-lab.md"),
-        lab_with_daemons(&[]),
-    );
-    assert_prints_as_in(page, "lab --out runs", |arguments| {
-        ftq_lab(&lab.path().join("src"), arguments).run()
-    });
+    let (page, lab) = (include_str!("../../../../docs/learn/raft-lab.md"), lab_with_daemons(&[]));
+    assert_prints_as_in(page, "lab --out runs", |arguments| ftq_lab(&lab.path().join("src"), arguments).run());
 }

@@ -19,10 +19,7 @@ fn a_wiped_node_does_not_believe_removed_nodes() {
     servers.change("remove 2 3");
     servers.wait_for_voters(&[1]);
     let join = |servers: &Servers, id| {
-        Node::start(
-            &servers.file(),
-            &["--join", &servers.config.nodes[0].address(), "--id", id],
-        )
+        Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address(), "--id", id])
     };
     let fourth = join(&servers, "4");
     servers.wait_for_voters(&[1, 4]);
@@ -38,11 +35,7 @@ fn a_wiped_node_does_not_believe_removed_nodes() {
     let _fifth = Node::start(&servers.file(), &["--id", "5"]);
     let first = Node::start(&servers.file(), &["--id", "1"]);
     first.says("ftq store recover");
-    assert!(
-        servers
-            .state(1)
-            .is_some_and(|state| state.is_rejoining && state.leader.is_none())
-    );
+    assert!(servers.state(1).is_some_and(|state| state.is_rejoining && state.leader.is_none()));
     let _fourth = Node::start(&servers.file(), &["--id", "4"]);
     assert_eq!(servers.ask("qsize 1"), Answer::Size(3));
     servers.wait_until_ready(1);
@@ -70,10 +63,7 @@ fn a_wiped_majority_waits_until_the_cluster_is_recovered() {
 
 /// Runs `ftq store` in the folder of `cluster.toml`, without naming the file. Returns its exit code, and everything that it prints.
 fn store_in_folder(servers: &Servers, args: &[&str]) -> (i32, String) {
-    ftq_command(&["store"])
-        .args(args)
-        .current_dir(servers.folder())
-        .code_and_text()
+    ftq_command(&["store"]).args(args).current_dir(servers.folder()).code_and_text()
 }
 
 #[test]

@@ -63,11 +63,7 @@ impl Machine {
 
     /// Starts the node `id` at the address of this machine.
     pub(crate) fn take_over(&self, id: u8, contact: &Machine) -> Node {
-        self.start(&format!(
-            "--id {id} --join {} --advertise {}",
-            contact.address(),
-            self.address()
-        ))
+        self.start(&format!("--id {id} --join {} --advertise {}", contact.address(), self.address()))
     }
 
     pub(crate) fn command(&self, line: &str) -> Command {
@@ -87,11 +83,7 @@ impl Machine {
     /// Returns the answer to an operation.
     #[track_caller]
     pub(crate) fn ask(&self, operation: &str) -> String {
-        self.ftq(0, &format!("client --patience 60 {operation}"))
-            .lines()
-            .next()
-            .unwrap()
-            .to_owned()
+        self.ftq(0, &format!("client --patience 60 {operation}")).lines().next().unwrap().to_owned()
     }
 
     pub(crate) fn make_leader(&self, id: u8) {
@@ -108,13 +100,7 @@ impl Machine {
     }
 
     pub(crate) fn get(&self, path: &str) -> Option<String> {
-        agent()
-            .get(format!("http://{}{path}", self.address()))
-            .call()
-            .ok()?
-            .body_mut()
-            .read_to_string()
-            .ok()
+        agent().get(format!("http://{}{path}", self.address())).call().ok()?.body_mut().read_to_string().ok()
     }
 
     /// Waits until a route of the node answers with this text.
@@ -126,13 +112,9 @@ impl Machine {
     /// Waits until the node is ready, and has applied what the leader had.
     #[track_caller]
     pub(crate) fn catch_up(&self) {
-        eventually(WITHIN, "it is ready", || {
-            self.get("/health/ready").filter(|answer| answer.starts_with("ok"))
-        });
+        eventually(WITHIN, "it is ready", || self.get("/health/ready").filter(|answer| answer.starts_with("ok")));
         let last = self.roster().last_index;
-        eventually(WITHIN, "it catches up", || {
-            self.state().filter(|state| state.last_applied.0 >= last)
-        });
+        eventually(WITHIN, "it catches up", || self.state().filter(|state| state.last_applied.0 >= last));
     }
 }
 

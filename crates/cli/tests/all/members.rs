@@ -59,9 +59,7 @@ impl Node {
 impl Servers {
     /// Runs `ftq client members`. Returns its exit code, and everything that it prints.
     pub(crate) fn members(&self, line: &str) -> (i32, String) {
-        self.client_command("60", &["members"])
-            .args(line.split_whitespace())
-            .code_and_text()
+        self.client_command("60", &["members"]).args(line.split_whitespace()).code_and_text()
     }
 
     /// Runs `ftq client members`, which must succeed. Returns the members after it.
@@ -77,9 +75,7 @@ impl Servers {
     }
 
     pub(crate) fn wait_until_ready(&self, id: u8) {
-        eventually(WITHIN, "the node is ready", || {
-            check_ready(&self.config, NodeId(id)).ok()
-        });
+        eventually(WITHIN, "the node is ready", || check_ready(&self.config, NodeId(id)).ok());
     }
 
     pub(crate) fn wait_for_voters(&self, expected: &[u8]) {
@@ -91,20 +87,11 @@ impl Servers {
 
     /// Returns the state of a founder, if it runs.
     pub(crate) fn state(&self, id: usize) -> Option<State> {
-        agent()
-            .get(format!("{}/health/state", addresses(self)[id - 1]))
-            .call()
-            .ok()?
-            .body_mut()
-            .read_json()
-            .ok()
+        agent().get(format!("{}/health/state", addresses(self)[id - 1])).call().ok()?.body_mut().read_json().ok()
     }
 
     pub(crate) fn ask(&self, operation: &str) -> Answer {
-        self.client()
-            .submit(operation.parse().unwrap(), PATIENCE)
-            .result
-            .unwrap()
+        self.client().submit(operation.parse().unwrap(), PATIENCE).result.unwrap()
     }
 
     fn with_snapshots(self) -> Servers {
@@ -162,10 +149,7 @@ pub(crate) fn under_load(servers: &mut Servers, meanwhile: impl FnOnce(&mut Serv
     for item in (pushed - KEPT).max(0)..pushed {
         assert_eq!(pop(), Ok(Answer::Item(item)));
     }
-    assert_eq!(
-        client.submit(Operation::Read(Read::Qsize { qid }), PATIENCE).result,
-        Ok(Answer::Size(0))
-    );
+    assert_eq!(client.submit(Operation::Read(Read::Qsize { qid }), PATIENCE).result, Ok(Answer::Size(0)));
 }
 
 /// Both new nodes start at once, each with an empty folder. At the end no founder runs, and the clients still have their first `cluster.toml`.
@@ -194,9 +178,7 @@ fn from_three_to_five_and_back_under_load() {
             servers.make_leader(1);
             assert_eq!(voters(&servers.change("remove 1 2")), [3, 4, 5]);
             eventually(WITHIN, "a removed node says so", || {
-                check_ready(&servers.config, NodeId(1))
-                    .err()
-                    .filter(|why| why.contains("was removed"))
+                check_ready(&servers.config, NodeId(1)).err().filter(|why| why.contains("was removed"))
             });
             assert_eq!(get(&addresses(servers)[1], "/v1/labels/7").0, 200, "it still forwards");
             assert!(servers.supervisor.take_ended().is_empty());
@@ -225,9 +207,7 @@ fn a_node_follows_a_leader_that_its_log_does_not_name() {
     servers.change("remove 1 2");
     servers.kill_all();
     let _third = third(&servers);
-    eventually(WITHIN, "it catches up", || {
-        servers.state(3).filter(|state| state.voters == [3, 4, 5].map(NodeId))
-    });
+    eventually(WITHIN, "it catches up", || servers.state(3).filter(|state| state.voters == [3, 4, 5].map(NodeId)));
 }
 
 #[test]
@@ -257,10 +237,7 @@ fn the_client_explains_what_it_cannot_do() {
     });
     assert!(servers.ftq(&[], "create_queue 7\nmembers remove 2\n").status.success());
     let roster = servers.change(&format!("add {host}:7202 --learner"));
-    assert_eq!(
-        roster.members[1].id, 3,
-        "the number of a former member is not used again"
-    );
+    assert_eq!(roster.members[1].id, 3, "the number of a former member is not used again");
     Node::start(&servers.folder().join("other/cluster.toml"), &["--join", &first]).says("--secret-file");
 }
 
@@ -278,19 +255,12 @@ fn members_change_over_http() {
         ("add", json!({"nodes": [{"host": "a b"}]}), 400, "bad-request"),
     ] {
         let (found, problem) = send(action, body);
-        assert_eq!(
-            (found, &problem["type"]),
-            (status, &json!(format!("urn:ftqueue:{kind}")))
-        );
+        assert_eq!((found, &problem["type"]), (status, &json!(format!("urn:ftqueue:{kind}"))));
     }
-    let from_page = agent()
-        .post(format!("{url}/v1/members/transfer"))
-        .header("Origin", "http://localhost");
+    let from_page = agent().post(format!("{url}/v1/members/transfer")).header("Origin", "http://localhost");
     assert_eq!(from_page.send_json(json!({})).unwrap().status(), 403);
-    let (status, roster) = send(
-        "add",
-        json!({"nodes": [{"host": first.host, "port": 7201, "priority": 80}], "learner": true}),
-    );
+    let (status, roster) =
+        send("add", json!({"nodes": [{"host": first.host, "port": 7201, "priority": 80}], "learner": true}));
     assert_eq!((status, &roster["members"][1]["standing"]), (200, &json!("learner")));
     let second = Node::start(&servers.file(), &["--join", &first.address(), "--id", "2"]);
     for (action, body) in [("promote", json!({"ids": [2]})), ("transfer", json!({"id": 2}))] {
@@ -321,21 +291,14 @@ fn a_wiped_node_votes_only_when_it_has_caught_up() {
         fs::remove_file(&log).unwrap();
         servers.start([2, 3]);
         eventually(WITHIN, "it has answered node 3", || {
-            let has_answered = fs::read_to_string(&log)
-                .ok()?
-                .lines()
-                .any(|line| line.contains("vote") && line.contains("Node 3"));
-            servers
-                .state(2)
-                .filter(|state| has_answered && state.is_rejoining && state.term.0 > 0)
+            let has_answered =
+                fs::read_to_string(&log).ok()?.lines().any(|line| line.contains("vote") && line.contains("Node 3"));
+            servers.state(2).filter(|state| has_answered && state.is_rejoining && state.term.0 > 0)
         });
         assert!(check_ready(&servers.config, NodeId(2)).is_err());
         servers.supervisor.kill(NodeId(2));
         let (code, printed) = servers.store(&["show", "--id", "2"]);
-        assert!(
-            code == 0 && printed.contains("no vote until it has caught up"),
-            "{printed}"
-        );
+        assert!(code == 0 && printed.contains("no vote until it has caught up"), "{printed}");
         servers.start([2, 1]);
         servers.wait_until_ready(2);
         servers.supervisor.kill(NodeId(1));
@@ -437,13 +400,9 @@ fn a_majority_and_a_late_founder_can_be_declared_new() {
     let [_first, second] = ["1", "2"].map(|id| start(&["--id", id, "--new"]));
     servers.ask("create_queue 7");
     drop(second);
-    eventually(WITHIN, "no leader", || {
-        servers.state(1).filter(|state| state.leader.is_none())
-    });
+    eventually(WITHIN, "no leader", || servers.state(1).filter(|state| state.leader.is_none()));
     let third = start(&["--id", "3"]);
-    eventually(WITHIN, "it waits", || {
-        servers.state(3).filter(|state| state.is_rejoining && state.term.0 > 0)
-    });
+    eventually(WITHIN, "it waits", || servers.state(3).filter(|state| state.is_rejoining && state.term.0 > 0));
     drop(third);
     let _third = start(&["--id", "3", "--new"]);
     assert_eq!(servers.ask("push 1 42"), Answer::Pushed);
@@ -454,10 +413,7 @@ fn a_majority_and_a_late_founder_can_be_declared_new() {
 fn a_node_that_was_only_added_to_the_file_takes_no_part() {
     let servers = Servers::started(1);
     servers.ask("create_queue 7");
-    let more = format!(
-        "\n[[node]]\nid = 2\nhost = \"{}\"\nport = 7201\n",
-        servers.config.nodes[0].host
-    );
+    let more = format!("\n[[node]]\nid = 2\nhost = \"{}\"\nport = 7201\n", servers.config.nodes[0].host);
     let servers = servers.with_config(&more);
     // It finds that out itself, or, if node 1 answers late, node 1 refuses its connection.
     Node::start(&servers.file(), &["--id", "2"]).says("lists the nodes 1, 2");
@@ -471,46 +427,19 @@ fn the_store_handles_joined_nodes_and_a_restore_returns_to_the_founders() {
     let second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address()]);
     servers.wait_for_voters(&[1, 2]);
     // One configuration is in the snapshot, and a later one in the log.
-    assert!(
-        servers
-            .ftq(&[], &("create_queue 7\n".to_owned() + &"push 1 42\n".repeat(40)))
-            .status
-            .success()
-    );
+    assert!(servers.ftq(&[], &("create_queue 7\n".to_owned() + &"push 1 42\n".repeat(40))).status.success());
     servers.change("remove 1");
     servers.ask("push 1 43");
     let copies = servers.folder().join("copies").display().to_string();
     assert_eq!(servers.store(&["backup", "--to", &copies]).0, 0);
     drop(second);
     servers.kill_all();
-    assert_eq!(
-        servers
-            .store(&["convert", "--to", "log"])
-            .1
-            .matches("converted")
-            .count(),
-        2
-    );
+    assert_eq!(servers.store(&["convert", "--to", "log"]).1.matches("converted").count(), 2);
     let (_, printed) = servers.store(&["show", "--id", "2"]);
-    assert!(
-        [": voters 2\n", "Node 2 at 127.", "1 queue"]
-            .iter()
-            .all(|text| printed.contains(text)),
-        "{printed}"
-    );
-    assert_eq!(
-        servers
-            .store(&["check", "--data", &copies])
-            .1
-            .matches("no damage")
-            .count(),
-        2
-    );
+    assert!([": voters 2\n", "Node 2 at 127.", "1 queue"].iter().all(|text| printed.contains(text)), "{printed}");
+    assert_eq!(servers.store(&["check", "--data", &copies]).1.matches("no damage").count(), 2);
     let (code, printed) = servers.store(&["restore", "--from", &copies]);
-    assert!(
-        code == 0 && printed.contains("copy of Node 2") && !printed.contains("Only"),
-        "{printed}"
-    );
+    assert!(code == 0 && printed.contains("copy of Node 2") && !printed.contains("Only"), "{printed}");
     let servers = servers.start_all();
     assert_eq!(servers.ask("qsize 1"), Answer::Size(41));
     assert_eq!(voters(&servers.change("")), [1]);
@@ -537,11 +466,7 @@ fn a_removed_founder_without_data_waits_until_it_is_added_again() {
         }
         let first = Node::start(&servers.file(), &["--id", "1"]);
         first.says("It was removed");
-        assert!(
-            check_ready(&servers.config, NodeId(1))
-                .unwrap_err()
-                .contains("members.json")
-        );
+        assert!(check_ready(&servers.config, NodeId(1)).unwrap_err().contains("members.json"));
         assert_eq!(server::cluster_client::check_node(&servers.config, NodeId(1)), Ok(()));
         assert_eq!(servers.ask("push 1 42"), Answer::Pushed);
         servers.change("add 1");
@@ -556,10 +481,7 @@ fn a_removed_founder_without_data_waits_until_it_is_added_again() {
 #[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn a_founder_without_data_asks_a_silent_member() {
     let mut servers = Servers::started(1);
-    let _second = Node::start(
-        &servers.file(),
-        &["--join", &servers.config.nodes[0].address(), "--learner"],
-    );
+    let _second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address(), "--learner"]);
     servers.wait_until_ready(2);
     servers.kill_all();
     fs::remove_dir_all(servers.config.folder_of(NodeId(1))).unwrap();
@@ -586,10 +508,7 @@ fn a_node_that_joined_before_a_restore_stops_serving() {
     drop(second);
     servers.kill_all();
     let (_, printed) = servers.store(&["recover", "--yes", "--from", &copies]);
-    assert!(
-        printed.contains(&format!("Node 2 at {address} is no longer")),
-        "{printed}"
-    );
+    assert!(printed.contains(&format!("Node 2 at {address} is no longer")), "{printed}");
     let mut servers = servers.start_all();
     assert_eq!(servers.ask("qsize 1"), Answer::Size(0));
     let second = Node::start(&servers.file(), &join);

@@ -131,11 +131,7 @@ fn a_client_finds_the_cluster_through_any_member_when_no_founder_is_left() {
     let mut nodes = servers.grown();
     let address = servers.change("remove 1").members[1].node().address();
     nodes[0] = None;
-    let (file, missing, data) = (
-        servers.path("cluster.toml"),
-        servers.path("no/cluster.toml"),
-        servers.path("2"),
-    );
+    let (file, missing, data) = (servers.path("cluster.toml"), servers.path("no/cluster.toml"), servers.path("2"));
     let (config, node) = (("FTQUEUE_CONFIG", file.as_str()), ("FTQUEUE_NODE", address.as_str()));
     let forgetful = |settings: &[(&str, &str)], line: &str| {
         let _ = fs::remove_file(servers.path("members.json"));

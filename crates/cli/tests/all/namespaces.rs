@@ -20,10 +20,7 @@ pub(crate) struct Network {
 impl Network {
     /// Creates a network for several nodes.
     fn new(nodes: u8) -> Network {
-        let network = Network {
-            name: format!("ftq{}", process::id()),
-            nodes,
-        };
+        let network = Network { name: format!("ftq{}", process::id()), nodes };
         let name = &network.name;
         let mut is_made = ip(&format!("netns add {name}-hub"))
             && ip(&format!("-n {name}-hub link add hub type bridge"))
@@ -36,14 +33,9 @@ impl Network {
         for node in 1..=nodes {
             is_made = is_made
                 && ip(&format!("netns add {name}-{node}"))
-                && ip(&format!(
-                    "-n {name}-hub link add node{node} type veth peer name cable netns {name}-{node}"
-                ))
+                && ip(&format!("-n {name}-hub link add node{node} type veth peer name cable netns {name}-{node}"))
                 && ip(&format!("-n {name}-hub link set node{node} master hub up"))
-                && ip(&format!(
-                    "-n {name}-{node} addr add {}/24 dev cable",
-                    network.host(node)
-                ))
+                && ip(&format!("-n {name}-{node} addr add {}/24 dev cable", network.host(node)))
                 && ip(&format!("-n {name}-{node} link set cable up"))
                 && ip(&format!("-n {name}-{node} link set lo up"));
         }

@@ -108,20 +108,14 @@ fn the_last_error_passes_a_full_log() {
     let (mut node, [_, mut errors]) = start_blocked(&servers, &["node", "--id", "1"]);
     wait_until("it runs", || check_node(&servers.config, NodeId(1)).is_ok());
     overfill_log(&servers);
-    wait_until("it is ready", || {
-        server::probe::check_ready(&servers.config, NodeId(1)).is_ok()
-    });
+    wait_until("it is ready", || server::probe::check_ready(&servers.config, NodeId(1)).is_ok());
     fs::remove_file(servers.config.folder_of(NodeId(1)).join("node.db")).unwrap();
     wait_until("it has failed", || !server::join::runs(&servers.config, NodeId(1)));
     assert_eq!(node.ended(), None, "it waits for the reader");
 
     let mut log = String::new();
     errors.read_to_string(&mut log).unwrap();
-    assert!(
-        log.contains("\nftq: ") && log.contains("node.db was deleted"),
-        "{}",
-        log.trim()
-    );
+    assert!(log.contains("\nftq: ") && log.contains("node.db was deleted"), "{}", log.trim());
     assert_eq!(node.exit_code(), Some(2));
 }
 

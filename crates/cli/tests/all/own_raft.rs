@@ -36,26 +36,18 @@ fn text_of(path: &Path) -> &str {
 
 pub(crate) fn leaders(result: &Value) -> Vec<(u64, String)> {
     let all = result["leaders"].as_array().into_iter().flatten();
-    all.map(|it| (it["term"].as_u64().unwrap(), it["node"].as_str().unwrap().to_owned()))
-        .collect()
+    all.map(|it| (it["term"].as_u64().unwrap(), it["node"].as_str().unwrap().to_owned())).collect()
 }
 
 pub(crate) fn named(result: &Value, verdict: &str) -> Vec<String> {
-    let all = result["guarantees"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .filter(|it| it["verdict"] == verdict);
+    let all = result["guarantees"].as_array().unwrap().iter().filter(|it| it["verdict"] == verdict);
     all.map(|it| it["name"].as_str().unwrap().to_owned()).collect()
 }
 
 #[test]
 fn check_has_three_exit_codes_and_its_keys() {
     let (code, result) = json(&["check", &sample("etcd-json"), "--json"]);
-    assert_eq!(
-        (code, leaders(&result)),
-        (0, vec![(2, "n3".to_owned()), (3, "n2".to_owned())])
-    );
+    assert_eq!((code, leaders(&result)), (0, vec![(2, "n3".to_owned()), (3, "n2".to_owned())]));
     assert_eq!((named(&result, "held").len(), named(&result, "unknown").len()), (4, 6));
 
     let (log, patterns) = (sample("course/two-tests.log"), sample("course/two-tests.patterns"));
@@ -67,10 +59,7 @@ fn check_has_three_exit_codes_and_its_keys() {
         "{text}"
     );
 
-    assert_eq!(
-        leaders(&json(&["check", &sample("tikv"), "--region", "3", "--json"]).1),
-        [(6, "31".to_owned())]
-    );
+    assert_eq!(leaders(&json(&["check", &sample("tikv"), "--region", "3", "--json"]).1), [(6, "31".to_owned())]);
     assert!(refused(&["check", &sample("tikv"), "--region", "9"]).contains("region 2, region 3"));
     assert!(refused(&["check", &sample("etcd-json"), "--region", "9"]).contains("no regions"));
     assert!(refused(&["check", &in_repository("LICENSE-MIT")]).contains("No line is recognised"));
@@ -87,17 +76,9 @@ fn a_guess_is_saved_and_a_log_gives_no_orders_to_the_terminal() {
         "000100 LEAD S0 became leader in T2 \x1b]0;title\x07\n000200 LEAD S1 became leader in T2 and so on and so on\n";
     let output = ftq_command(&["check", "-", "--save-patterns", text_of(&patterns)]).run_with_input(log);
     let text = String::from_utf8(output.stdout).unwrap();
-    assert!(
-        output.status.success() && text.contains("title") && !text.contains(['\x1b', '\x07']),
-        "{text}"
-    );
+    assert!(output.status.success() && text.contains("title") && !text.contains(['\x1b', '\x07']), "{text}");
     assert!(fs::read_to_string(&patterns).unwrap().contains("guessed: yes"));
-    let again = refused(&[
-        "check",
-        &sample("course/two-tests.log"),
-        "--save-patterns",
-        text_of(&patterns),
-    ]);
+    let again = refused(&["check", &sample("course/two-tests.log"), "--save-patterns", text_of(&patterns)]);
     assert!(again.contains("exists"));
 }
 
@@ -126,16 +107,7 @@ fn broken_run_in_both_forms(folder: &Path) -> (PathBuf, PathBuf) {
         text_of(&run),
     ]);
     assert_eq!(
-        ftq(&[
-            "export",
-            text_of(&run),
-            "--to",
-            "raft-events",
-            "--out",
-            text_of(&events)
-        ])
-        .status
-        .code(),
+        ftq(&["export", text_of(&run), "--to", "raft-events", "--out", text_of(&events)]).status.code(),
         Some(1)
     );
     (run, events)
@@ -167,10 +139,7 @@ fn a_vote_for_a_worse_log_and_a_commit_without_a_majority_are_broken_in_our_own_
     let path = folder.path().join("run.ftq");
     let table = include_str!("../../../../docs/reference/ablations.md");
     for (rule, expected) in [
-        (
-            Rule::CompareLogsBeforeVoting,
-            ["No Vote for a Worse Log", "Leader Completeness"],
-        ),
+        (Rule::CompareLogsBeforeVoting, ["No Vote for a Worse Log", "Leader Completeness"]),
         (Rule::FullMajority, ["Commit by Majority", "Committed is Durable"]),
     ] {
         let run = table.lines().filter_map(KnownRun::read).find(|run| run.rule == rule);
@@ -204,15 +173,9 @@ fn each_emitter_is_short() {
 #[track_caller]
 fn assert_is_judged(program: &mut Command, folder: &Path) -> PathBuf {
     let events = folder.join("events.jsonl");
-    program
-        .current_dir(folder)
-        .stderr(File::create(&events).unwrap())
-        .succeed();
+    program.current_dir(folder).stderr(File::create(&events).unwrap()).succeed();
     let (code, result) = json(&["check", text_of(&events), "--json"]);
-    assert_eq!(
-        (code, named(&result, "broken")),
-        (1, vec!["Election Safety".to_owned()])
-    );
+    assert_eq!((code, named(&result, "broken")), (1, vec!["Election Safety".to_owned()]));
     assert_eq!(result["runs"][0]["notices"], json!([]));
     events
 }
@@ -247,8 +210,7 @@ fn the_events_of_the_emitter_in_go_are_judged() {
     fs::write(folder.path().join("emit.go"), emitter_source("emit.go")).unwrap();
     let mut go = command("go");
     // The cache outlasts the test, so Go compiles its standard library only once.
-    go.args(["run", "emit.go", "main.go"])
-        .env("GOCACHE", temporary("go-cache"));
+    go.args(["run", "emit.go", "main.go"]).env("GOCACHE", temporary("go-cache"));
     validate(&assert_is_judged(&mut go, folder.path()));
 }
 
@@ -258,15 +220,11 @@ fn the_logs_of_three_etcd_processes_show_that_the_leader_was_killed() {
     let (folder, data) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
     let addresses = crate::servers::Servers::new(6);
     let url = |number: usize| format!("http://{}", addresses.config.nodes[number].address());
-    let cluster = (0..3)
-        .map(|node| format!("n{node}={}", url(node)))
-        .collect::<Vec<_>>()
-        .join(",");
+    let cluster = (0..3).map(|node| format!("n{node}={}", url(node))).collect::<Vec<_>>().join(",");
     let start = |node: usize| {
         let (peers, clients) = (url(node), url(node + 3));
         let mut etcd = command("etcd");
-        etcd.args(["--name", &format!("n{node}"), "--initial-cluster", &cluster])
-            .current_dir(data.path());
+        etcd.args(["--name", &format!("n{node}"), "--initial-cluster", &cluster]).current_dir(data.path());
         etcd.args(["--listen-peer-urls", &peers, "--initial-advertise-peer-urls", &peers]);
         etcd.args(["--listen-client-urls", &clients, "--advertise-client-urls", &clients]);
         let log = File::create(folder.path().join(format!("n{node}.log"))).unwrap();
@@ -277,37 +235,21 @@ fn the_logs_of_three_etcd_processes_show_that_the_leader_was_killed() {
     let is_named = |(_, node): &(u64, String)| node.starts_with('n');
     let (term, killed) = eventually(PATIENCE, "an election", || leaders(&check().1).pop().filter(is_named));
     servers[killed[1..].parse::<usize>().unwrap()] = None;
-    let is_new = |(_, result): &(i32, Value)| {
-        leaders(result)
-            .pop()
-            .is_some_and(|(later, node)| later > term && node != killed)
-    };
+    let is_new =
+        |(_, result): &(i32, Value)| leaders(result).pop().is_some_and(|(later, node)| later > term && node != killed);
     let (code, result) = eventually(PATIENCE, "a new leader", || Some(check()).filter(is_new));
-    assert!(
-        code == 0 && named(&result, "held").contains(&"Election Safety".to_owned()),
-        "{result}"
-    );
-    let reasons = result["leaders"]
-        .as_array()
-        .unwrap()
-        .iter()
-        .map(|leader| leader["reason"].as_str().unwrap());
+    assert!(code == 0 && named(&result, "held").contains(&"Election Safety".to_owned()), "{result}");
+    let reasons = result["leaders"].as_array().unwrap().iter().map(|leader| leader["reason"].as_str().unwrap());
     // On a busy machine, the node can have lost its leadership just before it was killed.
     let mut reasons = reasons.filter(|reason| reason.starts_with(&killed));
-    assert!(
-        reasons.any(|reason| reason.contains("fell silent") || reason.contains("stepped down")),
-        "{result}"
-    );
+    assert!(reasons.any(|reason| reason.contains("fell silent") || reason.contains("stepped down")), "{result}");
 }
 
 #[test]
 #[ignore = "needs Python: cargo xtask test --only tools"]
 fn a_raft_in_python_passes_and_its_stale_reads_do_not() {
     let folder = tempfile::tempdir().unwrap();
-    let (run, node) = (
-        folder.path().join("run.jsonl"),
-        in_repository("crates/cli/tests/raft_node.py"),
-    );
+    let (run, node) = (folder.path().join("run.jsonl"), in_repository("crates/cli/tests/raft_node.py"));
     let test = ["test", "--json", "--rate", "50", "--out", text_of(&run)];
     let (code, result) = json(&[&test[..], &["--", "python3", &node]].concat());
     assert_eq!((code, named(&result, "broken")), (0, vec![]), "{result}");
@@ -315,24 +257,12 @@ fn a_raft_in_python_passes_and_its_stale_reads_do_not() {
         assert!(named(&result, "held").contains(&guarantee.to_owned()), "{result}");
     }
     validate(&run);
-    assert!(
-        fs::read_to_string(&run).unwrap().contains("leads term"),
-        "the run has the nodes' own logs"
-    );
+    assert!(fs::read_to_string(&run).unwrap().contains("leads term"), "the run has the nodes' own logs");
     assert_eq!(json(&["check", text_of(&run), "--json"]), (code, result));
 
-    let (code, result) = json(
-        &[
-            &test[..],
-            &["--faults", "cut", "--rounds", "20", "--", "python3", &node, "stale"],
-        ]
-        .concat(),
-    );
-    assert_eq!(
-        (code, named(&result, "broken")),
-        (1, vec!["Linearizable".to_owned()]),
-        "{result}"
-    );
+    let (code, result) =
+        json(&[&test[..], &["--faults", "cut", "--rounds", "20", "--", "python3", &node, "stale"]].concat());
+    assert_eq!((code, named(&result, "broken")), (1, vec!["Linearizable".to_owned()]), "{result}");
 }
 
 #[test]
@@ -368,18 +298,13 @@ fn no_child_outlives_a_test() {
         let script = r#"trap '' HUP INT TERM; read -r _; sleep 600 & near=$!; setsid sleep 600 & echo $$ $near $! >> pids
             echo '{"src":"n0","dest":"c0","body":{"type":"init_ok","in_reply_to":1}}'; wait"#;
         let mut test = command(FTQ);
-        test.args(["test", "--nodes", "2", "--patience", "600", "--", "sh", "-c", script])
-            .current_dir(folder.path());
+        test.args(["test", "--nodes", "2", "--patience", "600", "--", "sh", "-c", script]).current_dir(folder.path());
         let mut test = test.start();
         let pids = eventually(PATIENCE, "the start", || {
-            fs::read_to_string(folder.path().join("pids"))
-                .ok()
-                .filter(|it| it.lines().count() == 2)
+            fs::read_to_string(folder.path().join("pids")).ok().filter(|it| it.lines().count() == 2)
         });
         test.stop(signal);
-        eventually(PATIENCE, "the end of all children", || {
-            pids.split_whitespace().all(has_ended).then_some(())
-        });
+        eventually(PATIENCE, "the end of all children", || pids.split_whitespace().all(has_ended).then_some(()));
     }
 }
 
@@ -388,10 +313,7 @@ fn the_outage_of_the_manual_has_its_output() {
     let folder = in_repository("crates/own-raft/readers/tests/samples/etcd-json");
     let page = include_str!("../../../../docs/learn/own-raft.md");
     crate::command::assert_prints_as_in(page, "check", |files| {
-        crate::tools::ftq_command(&["check"])
-            .args(files)
-            .current_dir(&folder)
-            .run()
+        crate::tools::ftq_command(&["check"]).args(files).current_dir(&folder).run()
     });
 }
 
@@ -399,10 +321,7 @@ fn the_outage_of_the_manual_has_its_output() {
 #[ignore = "needs Python: cargo xtask test --only tools"]
 fn a_commit_beyond_the_match_is_provoked_although_heartbeats_are_rare_among_the_appends() {
     let folder = tempfile::tempdir().unwrap();
-    let (run, node) = (
-        folder.path().join("run.jsonl"),
-        in_repository("crates/cli/tests/raft_node.py"),
-    );
+    let (run, node) = (folder.path().join("run.jsonl"), in_repository("crates/cli/tests/raft_node.py"));
     let test = ["test", "--json", "--faults", "stale-tail", "--out", text_of(&run)];
     // A heartbeat can also come in time by chance, so one run would prove little.
     for (bug, expected) in [("beyond", 1), ("beyond", 1), ("beyond", 1), ("none", 0)] {
@@ -480,10 +399,7 @@ fn a_line_has_one_time_in_the_text_and_in_the_json() {
         let between_us = complaint["at_us"].as_i64().unwrap() - leader["at_us"].as_i64().unwrap();
         assert_eq!(between_us, 3_500_000);
         let (_, text) = ftq_command(&["check", text_of(&log)]).code_and_text();
-        assert!(
-            text.contains("Once, at 10:00:04.750") && text.contains("last at 10:00:04.750"),
-            "{text}"
-        );
+        assert!(text.contains("Once, at 10:00:04.750") && text.contains("last at 10:00:04.750"), "{text}");
     }
 }
 
@@ -491,10 +407,7 @@ fn a_line_has_one_time_in_the_text_and_in_the_json() {
 #[ignore = "needs Python: cargo xtask test --only tools"]
 fn a_program_that_makes_no_progress_is_told_where_it_stops() {
     let folder = tempfile::tempdir().unwrap();
-    let (run, node) = (
-        folder.path().join("run.jsonl"),
-        in_repository("crates/cli/tests/raft_node.py"),
-    );
+    let (run, node) = (folder.path().join("run.jsonl"), in_repository("crates/cli/tests/raft_node.py"));
     let test = ["test", "--json", "--patience", "5", "--out", text_of(&run)];
     for (bug, beginning) in [
         ("no-log", "Nothing is replicated"),

@@ -11,18 +11,7 @@ use crate::tools::{ftq_command, python};
 #[test]
 #[ignore = "needs Python: cargo xtask test --only tools"]
 fn perfettos_classes_read_long_runs_with_both_ends_of_every_arrow() {
-    let quiet = [
-        "--seed",
-        "5",
-        "--nodes",
-        "4",
-        "--seconds",
-        "420",
-        "--faults",
-        "none",
-        "--rate",
-        "1",
-    ];
+    let quiet = ["--seed", "5", "--nodes", "4", "--seconds", "420", "--faults", "none", "--rate", "1"];
     let counts = read_back("quiet", &quiet);
     assert!(counts.taken > 65_536, "{counts:?}");
     let busy = [
@@ -80,12 +69,7 @@ impl EventCounts {
         }
         let is_dropped = fact["Dropped"]["message"].is_object();
         self.taken += u64::from(is_dropped || fact.get("Received").is_some());
-        let became = [
-            "BecameFollower",
-            "BecamePreCandidate",
-            "BecameCandidate",
-            "BecameLeader",
-        ];
+        let became = ["BecameFollower", "BecamePreCandidate", "BecameCandidate", "BecameLeader"];
         self.roles += u64::from(became.iter().any(|role| fact["Raft"].get(role).is_some()));
     }
 }
@@ -97,9 +81,7 @@ fn read_back(name: &str, settings: &[&str]) -> EventCounts {
     let packets = folder.join(format!("perfetto-{name}.pftrace"));
     let file = file.to_str().unwrap();
     ftq_command(&["sim", "--trace", file]).args(settings).succeed();
-    ftq_command(&["export", file, "--to", "perfetto", "--out"])
-        .arg(&packets)
-        .succeed();
+    ftq_command(&["export", file, "--to", "perfetto", "--out"]).arg(&packets).succeed();
 
     let reader = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/perfetto_reader.py");
     let read = python().arg(reader).arg(&packets).succeed();
@@ -112,11 +94,7 @@ fn read_back(name: &str, settings: &[&str]) -> EventCounts {
     assert_eq!(number(&read["flows"]), counts.arrivals);
     assert_eq!(number(&fates["taken"]), counts.taken, "{fates}");
     assert_eq!(number(&fates["lost"]) + number(&fates["cut"]), counts.lost, "{fates}");
-    assert_eq!(
-        number(&fates["taken"]) + number(&fates["not received"]),
-        counts.arrivals,
-        "{fates}"
-    );
+    assert_eq!(number(&fates["taken"]) + number(&fates["not received"]), counts.arrivals, "{fates}");
     let slices = &read["slices"];
     assert_eq!(number(&slices["client"]), counts.submitted);
     assert_eq!(number(&slices["fault"]), counts.faults);

@@ -61,11 +61,7 @@ impl Site {
             manual("grep '^secret =' cluster.toml > secret")
         ));
         for (id, machine) in (1..=3).zip(MACHINES) {
-            site.start(
-                id,
-                if layout == Layout::OneMachine { "one" } else { machine },
-                &format!("ftq node --id {id}"),
-            );
+            site.start(id, if layout == Layout::OneMachine { "one" } else { machine }, &format!("ftq node --id {id}"));
         }
         site.fill(item);
         site.check_ready(item);
@@ -116,11 +112,7 @@ impl Site {
         if runs(&node) {
             assert!(self.running.insert(id, node).is_none(), "Node {id} runs twice: {line}");
         } else {
-            assert!(
-                self.may_refuse && node.exit_code() == Some(2),
-                "{line}: {}",
-                node.printed()
-            );
+            assert!(self.may_refuse && node.exit_code() == Some(2), "{line}: {}", node.printed());
         }
     }
 
@@ -137,9 +129,7 @@ impl Site {
                 serde_json::from_str(&self.run("one", "ftq client --patience 60 members --json")).unwrap();
             roster.members.len() == self.services.len()
                 && roster.members.iter().all(|member| {
-                    let answer = agent()
-                        .get(format!("http://{}/health/ready", member.node().address()))
-                        .call();
+                    let answer = agent().get(format!("http://{}/health/ready", member.node().address())).call();
                     let text = answer.and_then(|mut answer| answer.body_mut().read_to_string());
                     member.standing == Part::Voter && text.is_ok_and(|text| text == "ok\n")
                 })
@@ -152,15 +142,8 @@ impl Site {
 
     /// Runs `restore` or `recover` on each machine, with the copies in `monday`.
     fn on_all_machines(&self, verb: &str) {
-        let first = self.run(
-            "one",
-            &manual("ftq store restore --from monday --id 1").replace("restore", verb),
-        );
-        let epoch = first
-            .split("with --epoch ")
-            .nth(1)
-            .and_then(|rest| rest.lines().next())
-            .expect(&first);
+        let first = self.run("one", &manual("ftq store restore --from monday --id 1").replace("restore", verb));
+        let epoch = first.split("with --epoch ").nth(1).and_then(|rest| rest.lines().next()).expect(&first);
         let line = manual("ftq store restore --from monday --id 2 --epoch EPOCH")
             .replace("restore", verb)
             .replace("EPOCH", epoch);
@@ -212,9 +195,7 @@ fn a_node_is_added() {
 #[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn nodes_are_announced_and_then_join() {
     check(Layout::ThreeMachines, |site| {
-        let (_, printed) = site
-            .command("one", manual("ftq client members add four five"))
-            .code_and_text();
+        let (_, printed) = site.command("one", manual("ftq client members add four five")).code_and_text();
         assert!(site.may_refuse || printed.contains("--id 5"), "{printed}");
         for (id, machine) in [(4, "four"), (5, "five")] {
             site.start(
@@ -255,11 +236,7 @@ fn a_node_is_moved() {
     check(Layout::ThreeMachines, |site| {
         site.running.remove(&3);
         site.shell("test -d four/node-3 || mv three/cluster.toml three/node-3 four");
-        site.start(
-            3,
-            "four",
-            manual("ftq node --id 3 --join one --advertise four --listen 0.0.0.0"),
-        );
+        site.start(3, "four", manual("ftq node --id 3 --join one --advertise four --listen 0.0.0.0"));
     });
 }
 
@@ -281,10 +258,7 @@ fn the_leader_is_changed() {
     check(Layout::ThreeMachines, |site| {
         // On a busy machine, a transfer can miss its deadline.
         wait_until("the transfer", || {
-            site.command("one", manual("ftq client members transfer 2"))
-                .run()
-                .status
-                .success()
+            site.command("one", manual("ftq client members transfer 2")).run().status.success()
                 || site.running.is_empty()
         });
     });
@@ -301,10 +275,7 @@ fn a_backup_is_restored() {
         site.running.clear();
         for _ in 0..2 {
             let printed = site.run("one", manual("ftq store restore --from monday"));
-            assert!(
-                printed.contains("restored 3 nodes") && !printed.contains("other machines"),
-                "{printed}"
-            );
+            assert!(printed.contains("restored 3 nodes") && !printed.contains("other machines"), "{printed}");
         }
     });
 }
@@ -318,10 +289,7 @@ fn a_restore_is_undone() {
         site.run("one", "ftq store backup --to monday");
         site.run("one", "ftq store restore --from monday");
         site.shell("cd one && mkdir DIR && for n in node-?; do cp -r $n/replaced-1 DIR/$n; done");
-        assert!(
-            site.run("one", "ftq store restore --from DIR")
-                .contains("restored 3 nodes")
-        );
+        assert!(site.run("one", "ftq store restore --from DIR").contains("restored 3 nodes"));
     });
 }
 
@@ -345,16 +313,10 @@ fn a_cluster_is_recovered() {
     check(Layout::OneMachine, |site| {
         site.running.clear();
         site.shell("rm -r one/node-2 one/node-3");
-        assert!(
-            site.run("one", manual("ftq store recover --dry-run"))
-                .contains("may be lost")
-        );
+        assert!(site.run("one", manual("ftq store recover --dry-run")).contains("may be lost"));
         site.run("one", manual("ftq store recover --yes"));
         let again = site.run("one", "ftq store recover --yes");
-        assert!(
-            again.contains("you need no further one") && !again.contains("may be lost"),
-            "{again}"
-        );
+        assert!(again.contains("you need no further one") && !again.contains("may be lost"), "{again}");
     });
 }
 
@@ -379,22 +341,13 @@ fn a_backup_becomes_a_separate_cluster() {
             manual("ftq configure --config trial/cluster.toml 127.0.0.1:7201 127.0.0.1:7202 127.0.0.1:7203"),
         );
         let has_run = site.path("one/trial/state").exists();
-        let (code, printed) = site
-            .command(
-                "one",
-                manual("ftq store restore --config trial/cluster.toml --from monday"),
-            )
-            .code_and_text();
+        let (code, printed) =
+            site.command("one", manual("ftq store restore --config trial/cluster.toml --from monday")).code_and_text();
         // The second restore says where the data of the trial is now. Its backup is as right as the first one.
         assert!(code == 0 && !printed.contains("ftq:"), "{printed}");
         assert_eq!(printed.contains("The replaced data is in"), has_run, "{printed}");
-        let mut trial = site
-            .command("one", &format!("{} --port 0", manual("ftq cluster --dir trial")))
-            .start();
-        assert_eq!(
-            site.run("one", "ftq client --config trial/cluster.toml --patience 60 pop 1"),
-            "42\n"
-        );
+        let mut trial = site.command("one", &format!("{} --port 0", manual("ftq cluster --dir trial"))).start();
+        assert_eq!(site.run("one", "ftq client --config trial/cluster.toml --patience 60 pop 1"), "42\n");
         trial.stop("TERM");
     });
 }
@@ -406,12 +359,7 @@ fn the_storage_is_converted() {
         site.running.clear();
         site.run("one", manual("ftq store convert --to log"));
         let file = site.path("one/cluster.toml");
-        fs::write(
-            &file,
-            fs::read_to_string(&file)
-                .unwrap()
-                .replace("storage = \"sqlite\"", "storage = \"log\""),
-        )
-        .unwrap();
+        fs::write(&file, fs::read_to_string(&file).unwrap().replace("storage = \"sqlite\"", "storage = \"log\""))
+            .unwrap();
     });
 }

@@ -31,10 +31,7 @@ pub(crate) fn proxy(
                 let shared = Arc::clone(&shared);
                 thread::spawn(move || {
                     let _ = io::copy(&mut (&from).take(4_096), &mut to);
-                    shared
-                        .lock()
-                        .unwrap()
-                        .extend(from.try_clone().ok().filter(|_| is_caller));
+                    shared.lock().unwrap().extend(from.try_clone().ok().filter(|_| is_caller));
                     let _ = io::copy(&mut from, &mut to);
                     to.shutdown(Shutdown::Both)
                 });
@@ -77,10 +74,7 @@ fn reset_connections_depose_no_leader() {
     for _ in 0..5 {
         servers.ask(&large);
         // Only the leader sends entries. The connections between the followers stay, so nothing hinders an election.
-        for open in proxies
-            .iter()
-            .flat_map(|open| std::mem::take(&mut *open.lock().unwrap()))
-        {
+        for open in proxies.iter().flat_map(|open| std::mem::take(&mut *open.lock().unwrap())) {
             let _ = open.shutdown(Shutdown::Both);
         }
         servers.ask("push 1 1");
@@ -93,18 +87,10 @@ fn reset_connections_depose_no_leader() {
 fn a_join_through_a_load_balancer_passes_over_bad_backends() {
     let [a, balancer, b] = Machine::several(1);
     let (_first, good) = (serve([&a]), a.address());
-    proxy(&balancer.address(), move |number, _| {
-        (number % 3 == 2).then(|| good.clone())
-    });
+    proxy(&balancer.address(), move |number, _| (number % 3 == 2).then(|| good.clone()));
     fs::remove_file(b.file()).unwrap();
     let (contact, secret) = (balancer.address(), a.file());
-    let second = b.start(&format!(
-        "--join {contact} --advertise {} --secret-file {}",
-        b.address(),
-        secret.display()
-    ));
+    let second = b.start(&format!("--join {contact} --advertise {} --secret-file {}", b.address(), secret.display()));
     second.says("has joined as Node 2");
-    eventually(WITHIN, "two voters", || {
-        a.state().filter(|state| state.voters.len() == 2)
-    });
+    eventually(WITHIN, "two voters", || a.state().filter(|state| state.voters.len() == 2));
 }

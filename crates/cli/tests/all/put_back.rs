@@ -81,16 +81,12 @@ fn a_node_whose_folder_was_put_back_elects_nobody_until_it_has_caught_up() {
         }
         let _second = b.start("--id 2");
         b.shows("/health", "ftq store recover");
-        wait_until("the client gets the reason", || {
-            b.ftq(2, "client --patience 2 qsize 1").contains(PUT_BACK)
-        });
+        wait_until("the client gets the reason", || b.ftq(2, "client --patience 2 qsize 1").contains(PUT_BACK));
 
         let _first = a.start("--id 1");
         assert_eq!(a.ask("qsize 1"), "2");
         b.catch_up();
-        eventually(WITHIN, "it has nothing to warn of", || {
-            b.get("/health").filter(|text| text == "ok\n")
-        });
+        eventually(WITHIN, "it has nothing to warn of", || b.get("/health").filter(|text| text == "ok\n"));
     }
 }
 
@@ -220,10 +216,7 @@ fn neither_a_recovery_nor_a_backup_relies_on_a_folder_that_was_put_back() {
     let (_, warning) = a.command("store backup --to monday").code_and_text();
     assert!(warning.contains("its folder was put back"), "{warning}");
     let plan = a.ftq(0, "store recover --dry-run");
-    assert!(
-        plan.contains("put back from an earlier copy") && plan.contains("may be lost"),
-        "{plan}"
-    );
+    assert!(plan.contains("put back from an earlier copy") && plan.contains("may be lost"), "{plan}");
 }
 
 /// The logs that were put back have never heard of the fourth voter, which has the later items.
@@ -270,8 +263,7 @@ fn a_node_that_would_vote_at_once_refuses_a_folder_that_was_put_back() {
     push_to(&[(&a, 1)]);
     drop(node);
     fs::remove_dir_all(a.path("node-1")).unwrap();
-    a.start("--id 1")
-        .says("it votes at once, so acknowledged operations can be lost");
+    a.start("--id 1").says("it votes at once, so acknowledged operations can be lost");
 }
 
 #[test]
@@ -281,10 +273,7 @@ fn a_running_node_ends_when_its_data_is_deleted_or_replaced() {
         let slips = [
             ("rm -r FOLDER", "was deleted or moved"),
             ("mv FOLDER moved", "was deleted or moved"),
-            (
-                "cp -r earlier new && mv -T FOLDER old && mv new FOLDER",
-                "while the node was running",
-            ),
+            ("cp -r earlier new && mv -T FOLDER old && mv new FOLDER", "while the node was running"),
             ("rm -f earlier/*-shm && cp -r earlier/. FOLDER", "overwritten"),
             ("cp earlier/FILE new && mv new FOLDER/FILE", "was replaced"),
             (": > FOLDER/FILE", "overwritten"),
@@ -299,10 +288,7 @@ fn a_running_node_ends_when_its_data_is_deleted_or_replaced() {
             let (machine, id) = all[at];
             push_to(&all);
             let line = slip.replace("FOLDER", &format!("node-{id}")).replace("FILE", file);
-            command("sh")
-                .args(["-c", &line])
-                .current_dir(machine.path(""))
-                .succeed();
+            command("sh").args(["-c", &line]).current_dir(machine.path("")).succeed();
             nodes[at].says(reason);
             nodes[at].wait_for_end();
             nodes[at] = machine.start(&format!("--id {id}"));

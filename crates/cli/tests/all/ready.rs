@@ -46,10 +46,7 @@ fn relay(caller: TcpStream, address: &str, garbles: &AtomicBool) -> Option<()> {
 fn a_follower_that_gets_only_heartbeats_is_not_ready() {
     // The test uses the addresses of `servers.config`. In the file of the nodes, node 3 has the address of the relay.
     let mut servers = Servers::new(3);
-    let (third, relay_host) = (
-        servers.config.nodes[2].clone(),
-        Servers::new(1).config.nodes[0].host.clone(),
-    );
+    let (third, relay_host) = (servers.config.nodes[2].clone(), Servers::new(1).config.nodes[0].host.clone());
     let text = fs::read_to_string(servers.file()).unwrap();
     let (before, after) = text.rsplit_once(&third.host).unwrap();
     fs::write(servers.file(), format!("{before}{relay_host}{after}")).unwrap();

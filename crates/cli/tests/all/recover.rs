@@ -31,9 +31,7 @@ fn stopped(storage: StorageKind) -> Servers {
     push_items(&servers);
     servers.ask("create_queue 8");
     (1..=3).for_each(|node| servers.wait_until_ready(node));
-    wait_until("all have stored every entry", || {
-        stored(&servers).matches("create_queue 8").count() == 3
-    });
+    wait_until("all have stored every entry", || stored(&servers).matches("create_queue 8").count() == 3);
     servers.kill_all();
     servers
 }
@@ -58,9 +56,7 @@ fn damage(servers: &Servers, node: u8, item: i64) -> PathBuf {
         }
     };
     let (mut bytes, encoded) = (fs::read(&file).unwrap(), node::codec::encode(&item).split_off(1));
-    let positions: Vec<usize> = (0..bytes.len())
-        .filter(|at| bytes[*at..].starts_with(&encoded))
-        .collect();
+    let positions: Vec<usize> = (0..bytes.len()).filter(|at| bytes[*at..].starts_with(&encoded)).collect();
     assert!(!positions.is_empty());
     positions.into_iter().for_each(|at| bytes[at + 1] ^= 1);
     fs::write(&file, bytes).unwrap();
@@ -94,19 +90,14 @@ fn logs_that_are_all_damaged_are_merged() {
     let read = || files.each_ref().map(|file| fs::read(file).unwrap());
     let damaged = read();
     let printed = refusal(&mut servers, 1);
-    assert!(
-        printed.contains("no leader") && printed.contains("`ftq store recover`"),
-        "{printed}"
-    );
+    assert!(printed.contains("no leader") && printed.contains("`ftq store recover`"), "{printed}");
     let plan = ["Node 3: damaged", "the intact records of all copies"];
     let printed = servers.store(&["recover", "--dry-run"]);
     assert_says(&printed, 0, &plan);
     assert_says(&servers.store(&["recover"]), 2, &["add --yes"]);
     assert_eq!(read(), damaged);
     assert_says(&servers.store(&["recover", "--yes"]), 0, &["recovered 3 nodes"]);
-    let kept = files
-        .each_ref()
-        .map(|file| fs::read(file.with_file_name("replaced-1/first.wal")).unwrap());
+    let kept = files.each_ref().map(|file| fs::read(file.with_file_name("replaced-1/first.wal")).unwrap());
     assert_eq!(kept, damaged);
     let servers = servers.start_all();
     assert_has_items(&servers);
@@ -149,13 +140,7 @@ fn the_only_intact_database_is_recovered_on_several_machines() {
     let [copies, first, second, third] =
         [&copies, &machines[0], &machines[1], &machines[2]].map(|it| it.to_str().unwrap());
     let recover = |data, id, more: &[&str]| {
-        servers.store(
-            &[
-                &["recover", "--yes", "--from", copies, "--data", data, "--id", id][..],
-                more,
-            ]
-            .concat(),
-        )
+        servers.store(&[&["recover", "--yes", "--from", copies, "--data", data, "--id", id][..], more].concat())
     };
     let start = |data, id| Node::start(&servers.file(), &["--id", id, "--data", data]);
     let forgotten = start(second, "2");
@@ -164,12 +149,7 @@ fn the_only_intact_database_is_recovered_on_several_machines() {
     drop(forgotten);
     assert_says(&recover(copies, "1", &[]), 2, &["omit --from"]);
     let printed = recover(first, "1", &[]);
-    let plan = [
-        "Node 1: damaged; none of it",
-        "the copy of Node 2",
-        "copy: Node 1, Node 3\n",
-        "may be lost",
-    ];
+    let plan = ["Node 1: damaged; none of it", "the copy of Node 2", "copy: Node 1, Node 3\n", "may be lost"];
     assert_says(&printed, 0, &plan);
     let epoch = printed.1.split_once("with --epoch ").unwrap().1.trim();
     for (data, id) in [(second, "2"), (third, "3")] {
@@ -232,10 +212,7 @@ fn only_the_data_of_a_joined_node_is_current() {
         let node = Node::start(&servers.file(), &["--join", &contact]);
         wait_until("it votes", || {
             let roster = servers.change("");
-            let votes = roster
-                .members
-                .iter()
-                .all(|member| member.standing == server::roster::Part::Voter);
+            let votes = roster.members.iter().all(|member| member.standing == server::roster::Part::Voter);
             roster.members.len() == count && votes && !roster.is_changing
         });
         servers.wait_until_ready(count as u8);
@@ -269,10 +246,7 @@ fn only_the_data_of_a_joined_node_is_current() {
 fn the_backup_of_a_node_that_knows_of_its_removal_fails_and_is_not_restored() {
     let mut servers = Servers::started(1);
     let data = servers.folder().join("second").display().to_string();
-    let second = Node::start(
-        &servers.file(),
-        &["--join", &servers.config.nodes[0].address(), "--data", &data],
-    );
+    let second = Node::start(&servers.file(), &["--join", &servers.config.nodes[0].address(), "--data", &data]);
     wait_until("it votes", || {
         let roster = servers.change("");
         roster.members.len() == 2 && !roster.is_changing
@@ -285,11 +259,7 @@ fn the_backup_of_a_node_that_knows_of_its_removal_fails_and_is_not_restored() {
     fs::remove_file(servers.folder().join("members.json")).unwrap();
     let copies = servers.folder().join("copies").display().to_string();
     assert_says(&servers.store(&["backup", "--to", &copies]), 2, &["Node 1 was removed"]);
-    assert_says(
-        &servers.store(&["restore", "--from", &copies]),
-        2,
-        &["no copy of a member"],
-    );
+    assert_says(&servers.store(&["restore", "--from", &copies]), 2, &["no copy of a member"]);
 }
 
 /// The damaged node starts with `--new`, which must not make it vote without its data.

@@ -32,9 +32,7 @@ const WITH_CHECK: [&str; 4] = ["fd78344a", "253b8432", "a5220e04", "2bcf36b9"];
 
 /// Returns the folder with what a release stored, and with programs for it. Its `README.md` describes each file.
 fn released(release: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("../../tests/released")
-        .join(release)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released").join(release)
 }
 
 fn read_json(file: &Path) -> Value {
@@ -54,11 +52,7 @@ fn copy(from: &Path, to: &Path) {
         } else if from.extension().is_some_and(|extension| extension == "gz") {
             let packed = fs::read(&from).unwrap();
             // The checksum at the end does not disturb.
-            fs::write(
-                to.with_extension(""),
-                decompress_to_vec(&packed[GZIP_HEADER_BYTES..]).unwrap(),
-            )
-            .unwrap();
+            fs::write(to.with_extension(""), decompress_to_vec(&packed[GZIP_HEADER_BYTES..]).unwrap()).unwrap();
         } else {
             fs::copy(&from, to).unwrap();
         }
@@ -78,12 +72,7 @@ pub(crate) fn stored_cluster(folder: &str) -> Servers {
 fn configured_like(mut servers: Servers, folder: &Path) -> Servers {
     let (file, stored) = (servers.file(), folder.join("cluster.toml"));
     let mut text = fs::read_to_string(&stored).unwrap();
-    for (node, stored) in servers
-        .config
-        .nodes
-        .iter()
-        .zip(ClusterConfig::read(&stored).unwrap().nodes)
-    {
+    for (node, stored) in servers.config.nodes.iter().zip(ClusterConfig::read(&stored).unwrap().nodes) {
         let address = |host: &str, port: u16| format!("host = \"{host}\"\nport = {port}\n");
         let stored = address(&stored.host, stored.port);
         assert!(text.contains(&stored), "{text}");
@@ -117,12 +106,7 @@ fn the_data_of_nodes_of_release_e68f273_is_read_completely() {
                 (Read::Qsize { qid: first }, Answer::Size(55)),
                 (Read::Top { qid: first }, Answer::Item(6)),
                 (Read::Qsize { qid: second }, Answer::Size(2)),
-                (
-                    Read::GetQid {
-                        label: Label(4_294_967_295),
-                    },
-                    Answer::Qid(second),
-                ),
+                (Read::GetQid { label: Label(4_294_967_295) }, Answer::Qid(second)),
             ] {
                 assert_eq!(replica.queues().read(&read), Ok(answer), "{folder}, {id}: {read:?}");
             }
@@ -210,12 +194,7 @@ fn backups_are_restored_to_the_founders() {
 
 /// Runs `ftq` with `--json` in the folder of a release. Returns its exit code and its object.
 fn json_in(release: &str, arguments: &[&str]) -> (i32, Value) {
-    json_of(
-        &ftq_command(arguments)
-            .arg("--json")
-            .current_dir(released(release))
-            .run(),
-    )
+    json_of(&ftq_command(arguments).arg("--json").current_dir(released(release)).run())
 }
 
 #[test]
@@ -223,11 +202,7 @@ fn simulations_of_each_release_replay() {
     let replay = |release: &str, file: &str, violated: Option<&str>| {
         let (code, run) = json_in(release, &["replay", file]);
         let found = (code, run["violations"][0]["property"].as_str());
-        assert_eq!(
-            found,
-            (i32::from(violated.is_some()), violated),
-            "{release}/{file}: {run}"
-        );
+        assert_eq!(found, (i32::from(violated.is_some()), violated), "{release}/{file}: {run}");
     };
     for release in RELEASES {
         let violated = match release {
@@ -297,10 +272,9 @@ fn patterns_of_each_release_find_two_leaders_of_one_term() {
 
 #[test]
 fn simulations_with_every_fault_have_the_same_events() {
-    for (commit, hashes) in [
-        ("e3649d1", ["3160304c7669b0eb", "49ccd8e4b640e456"]),
-        ("253b8432", ["d455ed5600095e9e", "f41fcfd19541d417"]),
-    ] {
+    for (commit, hashes) in
+        [("e3649d1", ["3160304c7669b0eb", "49ccd8e4b640e456"]), ("253b8432", ["d455ed5600095e9e", "f41fcfd19541d417"])]
+    {
         let (_, run) = json_in(commit, &["replay", "faults.ftq"]);
         assert_eq!([&run["trace_hash"], &run["state_hash"]], hashes);
     }
@@ -310,18 +284,11 @@ fn simulations_with_every_fault_have_the_same_events() {
 ///
 /// Returns `None` if it stopped at a transfer that missed its deadline. On a busy machine, that is the right answer.
 fn run_script(release: &str, name: &str, arguments: &[String], folder: &Path) -> Option<()> {
-    let path = format!(
-        "{}:{}",
-        Path::new(FTQ).parent().unwrap().display(),
-        std::env::var("PATH").unwrap()
-    );
+    let path = format!("{}:{}", Path::new(FTQ).parent().unwrap().display(), std::env::var("PATH").unwrap());
     let script = released(release).canonicalize().unwrap().join("programs").join(name);
     let mut shell = command("sh");
     // With -x, the output shows where the script stopped.
-    shell
-        .args(["-c", "exec sh -x \"$0\" \"$@\" 2>&1"])
-        .arg(script)
-        .args(arguments);
+    shell.args(["-c", "exec sh -x \"$0\" \"$@\" 2>&1"]).arg(script).args(arguments);
     let ended = shell.current_dir(folder).env("PATH", path).start().finish();
     let output = String::from_utf8_lossy(&ended.stdout);
     let lines: Vec<&str> = output.lines().collect();
@@ -352,16 +319,10 @@ fn run_commands(release: &str) -> Option<()> {
     }
     // `ftq health` asks the first node at 127.0.0.1. No other test takes ports from this range.
     let mut ports = 20_000 + (std::process::id() % 7_000) as u16..;
-    let port = ports
-        .find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok())
-        .unwrap();
+    let port = ports.find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).unwrap();
     // Nodes that never start: only their addresses are used.
     let others = Servers::new(2);
-    let others = others
-        .config
-        .nodes
-        .iter()
-        .map(|node| format!("{}:{}", node.host, node.port));
+    let others = others.config.nodes.iter().map(|node| format!("{}:{}", node.host, node.port));
     let addresses: Vec<String> = [format!("127.0.0.1:{port}")].into_iter().chain(others).collect();
     run_script(release, "commands.sh", &addresses, folder.path())
 }
@@ -375,15 +336,9 @@ fn the_help_has_every_command_and_flag_of_the_latest_release() {
     for line in list.lines() {
         if let Some((_, flag)) = line.split_once(" --") {
             let mut words = help.split(|letter: char| !letter.is_alphanumeric() && letter != '-');
-            assert!(
-                words.any(|word| word.strip_prefix("--") == Some(flag)),
-                "{line}: {help}"
-            );
+            assert!(words.any(|word| word.strip_prefix("--") == Some(flag)), "{line}: {help}");
         } else {
-            help = command(FTQ)
-                .args(line.split_whitespace().skip(1))
-                .arg("--help")
-                .succeed();
+            help = command(FTQ).args(line.split_whitespace().skip(1)).arg("--help").succeed();
         }
     }
 }
@@ -440,16 +395,10 @@ fn missing(then: &Value, now: &Value) -> Vec<String> {
             compare(subject.clone(), same.is_object());
             for parameter in list(&route["parameters"]) {
                 let is_it = |other: &Value| other["name"] == parameter["name"] && other["in"] == parameter["in"];
-                compare(
-                    format!("{subject}: {}", parameter["name"]),
-                    list(&same["parameters"]).iter().any(is_it),
-                );
+                compare(format!("{subject}: {}", parameter["name"]), list(&same["parameters"]).iter().any(is_it));
             }
             let (sent, accepted) = (schema(then, &route["requestBody"]), schema(now, &same["requestBody"]));
-            compare(
-                format!("{subject}: an optional field"),
-                contains(&sent["required"], &accepted["required"]),
-            );
+            compare(format!("{subject}: an optional field"), contains(&sent["required"], &accepted["required"]));
             compare(format!("{subject}: a field of the body"), has_fields(&accepted, &sent));
             for (status, response) in route["responses"].as_object().unwrap() {
                 let answer = &same["responses"][status];
@@ -468,9 +417,7 @@ fn missing(then: &Value, now: &Value) -> Vec<String> {
 
 /// Returns the schema of a request or a response; `null` if it has no body.
 fn schema(document: &Value, message: &Value) -> Value {
-    let content = message["content"]
-        .as_object()
-        .and_then(|content| content.values().next());
+    let content = message["content"].as_object().and_then(|content| content.values().next());
     let reference = content.and_then(|content| content["schema"]["$ref"].as_str());
     let found = reference.and_then(|reference| document.pointer(reference.trim_start_matches('#')));
     found.cloned().unwrap_or_default()
@@ -502,10 +449,7 @@ fn an_emptied_database_is_damage_and_keeps_its_write_ahead_log() {
     let (code, printed) = servers.store(&["check"]);
     assert!(code == 1 && printed.contains("was acknowledged"), "{code}: {printed}");
     let (code, printed) = servers.store(&["backup", "--to", copies.to_str().unwrap()]);
-    assert!(
-        code != 0 && printed.contains("is empty or missing"),
-        "{code}: {printed}"
-    );
+    assert!(code != 0 && printed.contains("is empty or missing"), "{code}: {printed}");
     fs::remove_file(&database).unwrap();
     assert_ne!(servers.store(&["convert", "--to", "log"]).0, 0);
     assert_eq!(fs::read_to_string(log).unwrap(), "acknowledged flushes");

@@ -113,10 +113,7 @@ impl Servers {
 
     /// Runs `ftq store`. Returns its exit code, and everything that it prints.
     pub(crate) fn store(&self, args: &[&str]) -> (i32, String) {
-        ftq_command(&["store", args[0], "--config"])
-            .arg(self.file())
-            .args(&args[1..])
-            .code_and_text()
+        ftq_command(&["store", args[0], "--config"]).arg(self.file()).args(&args[1..]).code_and_text()
     }
 
     pub(crate) fn folder(&self) -> &Path {
@@ -136,18 +133,13 @@ impl Servers {
         let running = self.config.members().into_iter().filter(|id| self.supervisor.runs(*id));
         let files = running.map(|id| activity::state_file(self.folder.path(), id));
         let texts = files.filter_map(|file| fs::read_to_string(file).ok());
-        texts
-            .map(|text| serde_json::from_str(&text).expect("a state file is always complete"))
-            .collect()
+        texts.map(|text| serde_json::from_str(&text).expect("a state file is always complete")).collect()
     }
 
     /// Returns the leader that a majority follows.
     fn leader(&self) -> Option<NodeId> {
         let states = self.states();
-        let leader = states
-            .iter()
-            .filter(|state| state.role == Role::Leader)
-            .max_by_key(|state| state.term)?;
+        let leader = states.iter().filter(|state| state.role == Role::Leader).max_by_key(|state| state.term)?;
         let follow = |state: &&State| state.leader == Some(leader.id) && state.term == leader.term;
         let followers = states.iter().filter(follow).count();
         (2 * followers > self.config.nodes.len()).then_some(leader.id)
@@ -210,22 +202,14 @@ fn kill_leaders() {
     for _ in 0..2 {
         let leader = servers.leader_within(WITHIN);
         assert!(servers.supervisor.kill(leader));
-        let next = eventually(WITHIN, "another leader", || {
-            servers.leader().filter(|next| *next != leader)
-        });
+        let next = eventually(WITHIN, "another leader", || servers.leader().filter(|next| *next != leader));
         assert_ne!(next, leader);
     }
     let leader = servers.leader_within(WITHIN);
     assert!(servers.supervisor.kill(leader));
     let client = servers.client();
-    let done = client.submit(
-        Operation::Read(Read::GetQid { label: Label(1) }),
-        Duration::from_secs(2),
-    );
-    assert!(
-        matches!(done.result, Err(Failure::Cancelled)),
-        "two of five answered: {done:?}"
-    );
+    let done = client.submit(Operation::Read(Read::GetQid { label: Label(1) }), Duration::from_secs(2));
+    assert!(matches!(done.result, Err(Failure::Cancelled)), "two of five answered: {done:?}");
     servers.supervisor.start(leader).unwrap();
     servers.leader_within(WITHIN);
 }
@@ -238,9 +222,7 @@ impl Progress<'_> {
     pub(crate) fn more(&self, count: u64) {
         let from = self.0.load(Ordering::Relaxed);
         for next in from + 1..=PUSHES.min(from + count) {
-            eventually(PATIENCE, "another push is answered", || {
-                (self.0.load(Ordering::Relaxed) >= next).then_some(())
-            });
+            eventually(PATIENCE, "another push is answered", || (self.0.load(Ordering::Relaxed) >= next).then_some(()));
         }
     }
 }
@@ -290,10 +272,7 @@ pub(crate) fn nothing_is_lost(mut servers: Servers, meanwhile: impl FnOnce(&mut 
     let mut found = Vec::new();
     while let Ok(Answer::Item(item)) = call(&client, CLIENTS, Operation::Write(Write::Pop { qid })).result {
         found.push(item);
-        assert!(
-            found.len() as u64 <= PUSHES,
-            "the queue has more items than were pushed"
-        );
+        assert!(found.len() as u64 <= PUSHES, "the queue has more items than were pushed");
     }
     assert_eq!(found.len() as u64, PUSHES);
     for number in 0..i64::from(CLIENTS) {
@@ -359,17 +338,9 @@ fn partition() {
         for _ in 0..2 {
             progress.more(400);
             let leader = servers.leader_within(WITHIN);
-            let others: Vec<NodeId> = servers
-                .config
-                .members()
-                .into_iter()
-                .filter(|id| *id != leader)
-                .collect();
+            let others: Vec<NodeId> = servers.config.members().into_iter().filter(|id| *id != leader).collect();
             let mut set = |cut: bool| {
-                let settings = LinkSettings {
-                    cut,
-                    ..LinkSettings::PERFECT
-                };
+                let settings = LinkSettings { cut, ..LinkSettings::PERFECT };
                 for other in &others {
                     servers.supervisor.set_link(leader, *other, settings);
                     servers.supervisor.set_link(*other, leader, settings);
@@ -416,10 +387,7 @@ fn disk_full() {
         let printed = fs::read_to_string(servers.folder.path().join("debug/node-2.err")).unwrap();
         assert!(printed.contains("this node cannot write to its disk"), "{printed}");
         let health = health(&addresses(servers)[1]);
-        assert!(
-            health.starts_with("ok, but this node cannot write to its disk"),
-            "{health}"
-        );
+        assert!(health.starts_with("ok, but this node cannot write to its disk"), "{health}");
         fs::remove_file(ballast).unwrap();
         wait_until("it can write again", || {
             let printed = fs::read_to_string(servers.folder.path().join("debug/node-2.err")).unwrap();
@@ -464,10 +432,7 @@ pub(crate) fn mount_small_disk(servers: &mut Servers, id: NodeId) -> PathBuf {
 
 /// Mounts a disk in memory. Reports whether the system allows it.
 pub(crate) fn mount_tmpfs(options: &str, folder: &Path) -> bool {
-    command("mount")
-        .args(["-t", "tmpfs", "-o", options, "tmpfs"])
-        .arg(folder)
-        .works()
+    command("mount").args(["-t", "tmpfs", "-o", options, "tmpfs"]).arg(folder).works()
 }
 
 /// Fills a small disk. Returns the file that takes the space.
@@ -517,10 +482,7 @@ fn store_shows_copies_converts_and_checks_the_data() {
     fs::remove_dir_all(&folder).unwrap();
     fs::rename(&aside, &folder).unwrap();
     let (code, printed) = servers.store(&["show"]);
-    assert!(
-        code == 0 && printed.contains("push 1 42") && printed.contains("voted for"),
-        "{printed}"
-    );
+    assert!(code == 0 && printed.contains("push 1 42") && printed.contains("voted for"), "{printed}");
     assert_eq!(servers.store(&["check"]).0, 0);
     let (code, printed) = servers.store(&["convert", "--to", "log"]);
     assert!(code == 0 && printed.contains("storage = \"log\""), "{printed}");
@@ -541,10 +503,7 @@ fn store_shows_copies_converts_and_checks_the_data() {
     let file = servers.config.folder_of(NodeId(2)).join("promised");
     fs::write(&file, [7; 8_192]).unwrap();
     let (code, printed) = servers.store(&["check"]);
-    assert!(
-        code == 1 && printed.contains("Node 2") && printed.contains("damaged"),
-        "{printed}"
-    );
+    assert!(code == 1 && printed.contains("Node 2") && printed.contains("damaged"), "{printed}");
 }
 
 #[test]
@@ -579,20 +538,10 @@ fn the_client_prints_answers_and_has_the_right_exit_code() {
     servers.leader_within(WITHIN);
     let printed = |output: &Output| {
         let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
-        (
-            output.status.code().unwrap(),
-            text(&output.stdout),
-            text(&output.stderr),
-        )
+        (output.status.code().unwrap(), text(&output.stdout), text(&output.stderr))
     };
-    assert_eq!(
-        printed(&servers.ftq(&["create_queue", "7"], "")),
-        (0, "1\n".into(), String::new())
-    );
-    assert_eq!(
-        printed(&servers.ftq(&["push", "1", "-42"], "")),
-        (0, "ok\n".into(), String::new())
-    );
+    assert_eq!(printed(&servers.ftq(&["create_queue", "7"], "")), (0, "1\n".into(), String::new()));
+    assert_eq!(printed(&servers.ftq(&["push", "1", "-42"], "")), (0, "ok\n".into(), String::new()));
     let (code, _, error) = printed(&servers.ftq(&["create_queue", "7"], ""));
     assert_eq!((code, error.as_str()), (1, "ftq: the label is taken by queue 1\n"));
     let (code, answers, _) = printed(&servers.ftq(&[], "push 1 5\nqsize 1\npop 1\ntop 1\nget_qid 7\n"));
@@ -618,9 +567,7 @@ fn the_client_prints_answers_and_has_the_right_exit_code() {
 fn health_asks_a_node_at_its_own_loopback_address() {
     let servers = Servers::started(1);
     servers.leader_within(WITHIN);
-    let health = ftq_command(&["health", "--id", "1", "--config"])
-        .arg(servers.file())
-        .run();
+    let health = ftq_command(&["health", "--id", "1", "--config"]).arg(servers.file()).run();
     assert_eq!(health.stdout, b"ok\n", "{}", String::from_utf8_lossy(&health.stderr));
 }
 
@@ -663,10 +610,7 @@ fn a_client_without_an_answer_gives_the_reason_and_ends() {
     let (answers, messages) = (String::from_utf8(output.stdout), String::from_utf8(output.stderr));
     let (answers, messages) = (answers.unwrap(), messages.unwrap());
     assert_eq!(output.status.code(), Some(2), "{messages}");
-    assert!(
-        answers.lines().count() == 1 && answers.starts_with("nothing was done: Node 1: "),
-        "{answers}"
-    );
+    assert!(answers.lines().count() == 1 && answers.starts_with("nothing was done: Node 1: "), "{answers}");
     assert!(
         messages.contains("no answer yet: Node 1: ") && messages.contains("has answered nothing for 4 s"),
         "{messages}"
@@ -729,11 +673,7 @@ fn bad_peer() {
 fn supervisor_killed() {
     let servers = Servers::new(3);
     let mut cluster = ftq_command(&["cluster", "--dir"]);
-    let mut supervisor = cluster
-        .arg(servers.folder())
-        .stdout(closed_pipe())
-        .stderr(closed_pipe())
-        .start();
+    let mut supervisor = cluster.arg(servers.folder()).stdout(closed_pipe()).stderr(closed_pipe()).start();
     let client = servers.client();
     new_queue(&client, 7);
     supervisor.stop("KILL");

@@ -19,13 +19,8 @@ fn offered(script: &Path, folder: &Path, words: &[&str]) -> Vec<String> {
         "$function" ftq "${COMP_WORDS[COMP_CWORD]}" "${COMP_WORDS[COMP_CWORD - 1]}"
         for word in "${COMPREPLY[@]}"; do echo "$word"; done
     "#;
-    let output = command("bash")
-        .args(["--norc", "-c", COMPLETE])
-        .arg(script)
-        .arg("ftq")
-        .args(words)
-        .current_dir(folder)
-        .run();
+    let output =
+        command("bash").args(["--norc", "-c", COMPLETE]).arg(script).arg("ftq").args(words).current_dir(folder).run();
     let lines = String::from_utf8(output.stdout).unwrap();
     lines.lines().map(str::to_owned).collect()
 }
@@ -43,12 +38,8 @@ fn bash_completes_names_of_files() {
         assert!(offered(&[command, "--"]).contains(&"--help".to_owned()), "{command}");
     }
     // A name with a space is one word.
-    for flag in [
-        &["client", "--config"][..],
-        &["sim", "--trace"],
-        &["export", "--out"],
-        &["store", "show", "--config"],
-    ] {
+    for flag in [&["client", "--config"][..], &["sim", "--trace"], &["export", "--out"], &["store", "show", "--config"]]
+    {
         assert_eq!(offered(&[flag, &["my"]].concat()), ["my run.ftq"], "{flag:?}");
     }
     // Commands without a file offer their flags.
@@ -72,10 +63,7 @@ fn the_manual_page_keeps_the_columns_of_examples() {
         }
     }
     for start in ["  ftq open  ", "  ftq sim --seed 7  ", "  129, 130, 143  "] {
-        assert!(
-            tables.iter().any(|line| line.starts_with(start)),
-            "{start:?}: {tables:#?}"
-        );
+        assert!(tables.iter().any(|line| line.starts_with(start)), "{start:?}: {tables:#?}");
     }
     for line in tables {
         assert!(line.len() <= WIDTH, "{line}");

@@ -60,18 +60,8 @@ fn text(path: &Path) -> &str {
 
 /// Returns the arguments of a search that finds a violation at once.
 fn finds<'a>(trace: &'a str, more: &[&'a str]) -> Vec<&'a str> {
-    let mut arguments = vec![
-        "fuzz",
-        "--seeds",
-        "0..200",
-        "--seconds",
-        "20",
-        "--ablate",
-        "persist_vote",
-        "--trace",
-        trace,
-        "--json",
-    ];
+    let mut arguments =
+        vec!["fuzz", "--seeds", "0..200", "--seconds", "20", "--ablate", "persist_vote", "--trace", trace, "--json"];
     arguments.extend(more);
     arguments
 }
@@ -95,15 +85,9 @@ fn the_report_of_fuzz_is_that_of_the_saved_run() {
     assert!(replayed["told"].as_array().unwrap().len() > 10, "{replayed}");
     // The length is that up to the violation, not only that of the load.
     assert_eq!(found["shrunk"]["seconds"], found["violation"]["at"]);
-    assert!(
-        found["shrunk"]["load_seconds"].as_f64() <= found["shrunk"]["seconds"].as_f64(),
-        "{found}"
-    );
+    assert!(found["shrunk"]["load_seconds"].as_f64() <= found["shrunk"]["seconds"].as_f64(), "{found}");
     let (reported, first) = (&found["violation"], &found["original"]["violation"]);
-    assert_eq!(
-        (&reported["property"], &reported["node"]),
-        (&first["property"], &first["node"])
-    );
+    assert_eq!((&reported["property"], &reported["node"]), (&first["property"], &first["node"]));
     assert_eq!(found["notes"], serde_json::json!([]));
     // Both commands work in a shell.
     for line in [&found["repeat"], &found["original"]["repeat"]] {
@@ -121,10 +105,7 @@ fn fuzz_prints_the_command_that_shows_the_run_on_the_page() {
     let mut arguments = finds(text(&saved), &[]);
     arguments.retain(|argument| *argument != "--json");
     let printed = String::from_utf8(ftq(&arguments).stdout).unwrap();
-    assert!(
-        printed.contains(&format!("look at it: ftq open '{}'\n", text(&saved))),
-        "{printed}"
-    );
+    assert!(printed.contains(&format!("look at it: ftq open '{}'\n", text(&saved))), "{printed}");
 }
 
 #[test]
@@ -151,10 +132,7 @@ fn after_ctrl_c_a_search_of_all_states_says_how_far_it_came() {
     wait_until_it_works(&child);
     let (code, answer) = json_of(&interrupt(child, "INT"));
     assert_eq!((code, &answer["stopped_by"]), (130, &"signal".into()), "{answer}");
-    assert!(
-        answer["states"].as_u64() > Some(0) && answer["complete"] == false,
-        "{answer}"
-    );
+    assert!(answer["states"].as_u64() > Some(0) && answer["complete"] == false, "{answer}");
 }
 
 /// The signals are those of a time limit, of a closed terminal and of Ctrl-C.
@@ -164,23 +142,10 @@ fn after_a_signal_the_result_so_far_is_printed() {
     let folder = folder("signals");
     for (signal, code) in [("TERM", 143), ("HUP", 129), ("INT", 130)] {
         let trace = folder.join("nothing.ftq");
-        let child = start(&[
-            "fuzz",
-            "--seeds",
-            "0..1000000",
-            "--seconds",
-            "5",
-            "--trace",
-            text(&trace),
-            "--json",
-        ]);
+        let child = start(&["fuzz", "--seeds", "0..1000000", "--seconds", "5", "--trace", text(&trace), "--json"]);
         wait_until_it_works(&child);
         let (ended, figures) = json_of(&interrupt(child, signal));
-        assert_eq!(
-            (ended, &figures["interrupted"]),
-            (code, &true.into()),
-            "{signal}: {figures}"
-        );
+        assert_eq!((ended, &figures["interrupted"]), (code, &true.into()), "{signal}: {figures}");
         assert!(!trace.exists());
     }
     let child = start(&["sim", "--seconds", "80000", "--json"]);
@@ -200,16 +165,7 @@ fn every_command_says_that_a_signal_interrupted_it() {
     let hunt = ["ablations", "--jobs", "1", "--rule", "commit_own_term_only", "--json"];
     for arguments in [
         // The simulation saves its whole scenario when it starts.
-        &[
-            "sim",
-            "--seconds",
-            "10000",
-            "--rate",
-            "20",
-            "--trace",
-            text(&long),
-            "--json",
-        ][..],
+        &["sim", "--seconds", "10000", "--rate", "20", "--trace", text(&long), "--json"][..],
         &[&hunt[..], &["--table", text(&table)]].concat(),
         &["bench", "core", "--json"],
         &["replay", text(&long), "--json"],
@@ -237,20 +193,14 @@ fn every_command_says_that_a_signal_interrupted_it() {
 #[test]
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn an_endless_file_is_refused_with_little_memory() {
-    for line in [
-        "replay /dev/zero",
-        "replay /dev/zero --at 1",
-        "export /dev/zero --to jsonl",
-        "replay /dev/stdin < /dev/zero",
-    ] {
+    for line in
+        ["replay /dev/zero", "replay /dev/zero --at 1", "export /dev/zero --to jsonl", "replay /dev/stdin < /dev/zero"]
+    {
         let shell = format!("ulimit -v 200000; exec '{FTQ}' {line}");
         let ended = command("sh").args(["-c", &shell]).start().finish();
         let said = String::from_utf8_lossy(&ended.stderr);
         assert_eq!(ended.status.code(), Some(2), "{line}: {said}");
-        assert!(
-            said.contains("longer than a run") && said.lines().count() == 1,
-            "{line}: {said}"
-        );
+        assert!(said.contains("longer than a run") && said.lines().count() == 1, "{line}: {said}");
     }
 }
 
@@ -304,18 +254,12 @@ fn a_file_that_cannot_be_written_is_refused_before_any_work() {
 fn a_violation_is_reported_even_if_its_run_cannot_be_saved() {
     let (code, found) = json(&finds("/dev/full", &[]));
     assert_eq!(code, 1);
-    assert_eq!(
-        (&found["file"], &found["violation"]),
-        (&Value::Null, &found["original"]["violation"])
-    );
+    assert_eq!((&found["file"], &found["violation"]), (&Value::Null, &found["original"]["violation"]));
     let repeat = found["repeat"].as_str().unwrap();
     assert!(repeat.starts_with("ftq sim --seed "), "{repeat}");
     let args: Vec<&str> = repeat.split(' ').skip(1).collect();
     assert_eq!(ftq(&args).status.code(), Some(1));
-    assert!(
-        found["notes"][0].as_str().unwrap().contains("was not written"),
-        "{found}"
-    );
+    assert!(found["notes"][0].as_str().unwrap().contains("was not written"), "{found}");
 }
 
 #[test]
@@ -323,28 +267,11 @@ fn the_largest_seeds_can_be_run() {
     let folder = folder("range");
     let trace = folder.join("x.ftq");
     for (seeds, written, runs) in [
-        (
-            "18446744073709551614..18446744073709551615",
-            "18446744073709551614..18446744073709551615",
-            1,
-        ),
-        (
-            "18446744073709551614..=18446744073709551615",
-            "18446744073709551614..=18446744073709551615",
-            2,
-        ),
+        ("18446744073709551614..18446744073709551615", "18446744073709551614..18446744073709551615", 1),
+        ("18446744073709551614..=18446744073709551615", "18446744073709551614..=18446744073709551615", 2),
         ("3..=4", "3..5", 2),
     ] {
-        let child = start(&[
-            "fuzz",
-            "--seeds",
-            seeds,
-            "--seconds",
-            "1",
-            "--trace",
-            text(&trace),
-            "--json",
-        ]);
+        let child = start(&["fuzz", "--seeds", seeds, "--seconds", "1", "--trace", text(&trace), "--json"]);
         let (_, figures) = json_of(&child.finish());
         assert_eq!((&figures["runs"], &figures["seeds"]), (&runs.into(), &written.into()));
     }
@@ -405,26 +332,14 @@ fn a_closed_pipe_is_no_error() {
     }
     // The exit code still tells of a violation.
     let broken = folder.join("broken.ftq");
-    ftq(&[
-        "sim",
-        "--seed",
-        "0",
-        "--nodes",
-        "5",
-        "--ablate",
-        "full_majority",
-        "--trace",
-        text(&broken),
-    ]);
+    ftq(&["sim", "--seed", "0", "--nodes", "5", "--ablate", "full_majority", "--trace", text(&broken)]);
     for arguments in exports(text(&broken)) {
         let ended = ftq_command(&arguments).stdout(closed_pipe()).run();
         assert_eq!(ended.status.code(), Some(1), "{arguments:?}");
     }
     // The reader can also close the pipe later.
     let (pipe, output) = io::pipe().unwrap();
-    let mut export = ftq_command(&["export", text(&saved), "--to", "jsonl"])
-        .stdout(output)
-        .start();
+    let mut export = ftq_command(&["export", text(&saved), "--to", "jsonl"]).stdout(output).start();
     let line = command("head").args(["-n", "1"]).stdin(pipe).succeed();
     assert!(line.starts_with('{'));
     assert_eq!(export.exit_code(), Some(0));
@@ -440,10 +355,7 @@ fn a_full_disk_gives_one_line_of_error() {
         let ended = ftq_command(&arguments).stdout(full()).run();
         let said = String::from_utf8(ended.stderr).unwrap();
         assert_eq!(ended.status.code(), Some(2), "{arguments:?}: {said}");
-        assert!(
-            said.lines().count() == 1 && said.contains("No space left"),
-            "{arguments:?}: {said}"
-        );
+        assert!(said.lines().count() == 1 && said.contains("No space left"), "{arguments:?}: {said}");
         // If standard error is full, too, the command must not panic.
         let silent = ftq_command(&arguments).stdout(full()).stderr(full()).run();
         assert_eq!(silent.status.code(), Some(2), "{arguments:?}");
@@ -454,10 +366,7 @@ fn a_full_disk_gives_one_line_of_error() {
     let ended = ftq_command(&finds(text(&found), &[])).stdout(full).run();
     let said = String::from_utf8(ended.stderr).unwrap();
     assert_eq!(ended.status.code(), Some(2));
-    assert!(
-        said.contains("violated at") && said.contains("repeat it: ftq replay"),
-        "{said}"
-    );
+    assert!(said.contains("violated at") && said.contains("repeat it: ftq replay"), "{said}");
 }
 
 #[test]
@@ -465,24 +374,12 @@ fn in_json_seeds_are_text() {
     let folder = folder("objects");
     let saved = folder.join("saved.ftq");
     let seed = "9007199254740993";
-    let (code, figures) = json(&[
-        "sim",
-        "--seed",
-        seed,
-        "--seconds",
-        "3",
-        "--trace",
-        text(&saved),
-        "--json",
-    ]);
+    let (code, figures) = json(&["sim", "--seed", seed, "--seconds", "3", "--trace", text(&saved), "--json"]);
     assert_eq!((code, &figures["seed"]), (0, &seed.into()));
     let (_, replayed) = json(&["replay", text(&saved), "--until", "violation", "--json"]);
     assert_eq!(replayed["seed"], seed);
     let (_, shown) = json(&["replay", text(&saved), "--at", "2", "--json"]);
-    assert_eq!(
-        shown["nodes"].as_array().map(Vec::len),
-        figures["nodes"].as_u64().map(|nodes| nodes as usize)
-    );
+    assert_eq!(shown["nodes"].as_array().map(Vec::len), figures["nodes"].as_u64().map(|nodes| nodes as usize));
 }
 
 #[test]
@@ -524,12 +421,7 @@ fn a_file_appears_when_it_is_complete() {
     assert_eq!(fs::read_to_string(&out).unwrap(), "what was there");
     assert_eq!(interrupt(child, "TERM").status.code(), Some(143));
     assert_eq!(fs::read_to_string(&out).unwrap(), "what was there");
-    assert_eq!(
-        ftq(&["export", text(&saved), "--to", "jsonl", "--out", text(&out)])
-            .status
-            .code(),
-        Some(0)
-    );
+    assert_eq!(ftq(&["export", text(&saved), "--to", "jsonl", "--out", text(&out)]).status.code(), Some(0));
     assert!(fs::read_to_string(&out).unwrap().starts_with('{'));
     assert_eq!(fs::read_dir(&folder).unwrap().count(), 3, "nothing else is left");
 }

@@ -15,9 +15,7 @@ fn replace_while_frozen(old: &Node, [a, b, c, spare]: [&Machine; 4]) -> Node {
     eventually(WITHIN, "the leader misses it", || a.roster().members[2].problem.clone());
     let new = spare.take_over(3, a);
     spare.catch_up();
-    eventually(WITHIN, "the log has the address", || {
-        b.state().filter(|state| state.configuration_index.0 > 0)
-    });
+    eventually(WITHIN, "the log has the address", || b.state().filter(|state| state.configuration_index.0 > 0));
     send("CONT", old.pid());
     c.shows("/health", "was replaced");
     new
@@ -99,11 +97,7 @@ fn a_copy_moves_only_when_its_original_has_stopped_and_then_rejoins() {
     spare.list_founders(&[&a, &b, &spare]);
     spare.start("--id 3").refuses("another process of Node 3 answers");
     let settings = fs::read_to_string(spare.file()).unwrap();
-    fs::write(
-        spare.file(),
-        format!("{settings}\n[extensions]\nrejoin_as_learner = false\n"),
-    )
-    .unwrap();
+    fs::write(spare.file(), format!("{settings}\n[extensions]\nrejoin_as_learner = false\n")).unwrap();
     spare.start("--id 3").refuses("would vote at once");
     fs::write(spare.file(), settings).unwrap();
     // The folder of an earlier release does not know where it has served, so only its peers notice.
@@ -112,9 +106,7 @@ fn a_copy_moves_only_when_its_original_has_stopped_and_then_rejoins() {
     }
     let _copy = spare.start("--id 3");
     spare.shows("/health", "another process of Node 3 answers");
-    eventually(WITHIN, "it gives up its vote", || {
-        spare.state().filter(|state| state.is_rejoining)
-    });
+    eventually(WITHIN, "it gives up its vote", || spare.state().filter(|state| state.is_rejoining));
     assert_eq!(a.roster().members[2].host, c.node().host);
     drop(third);
     spare.catch_up();
@@ -126,9 +118,7 @@ fn a_restore_is_refused_while_the_nodes_that_have_joined_serve() {
     let [a, b, c] = Machine::several(1);
     let [first] = serve([&a]);
     let _joined = [b.take_over(2, &a), c.take_over(3, &a)];
-    eventually(WITHIN, "three voters", || {
-        a.state().filter(|state| state.voters.len() == 3)
-    });
+    eventually(WITHIN, "three voters", || a.state().filter(|state| state.voters.len() == 3));
     a.ftq(0, "store backup --to monday");
     a.ask("push 1 2");
     drop(first);
@@ -138,10 +128,7 @@ fn a_restore_is_refused_while_the_nodes_that_have_joined_serve() {
     assert_eq!(a.ask("qsize 1"), "2");
     // A trial in another folder harms nobody.
     a.catch_up();
-    assert!(
-        a.ftq(0, "store restore --from monday --data trial")
-            .contains("both can serve")
-    );
+    assert!(a.ftq(0, "store restore --from monday --data trial").contains("both can serve"));
 }
 
 #[test]
@@ -161,18 +148,9 @@ fn folders_that_a_restore_has_left_behind_prove_nothing() {
     b.ask("push 1 2");
     drop((second, third));
     let plan = a.ftq(0, "store recover --dry-run");
-    assert!(
-        plan.contains("may be lost") && !plan.contains("need no recovery"),
-        "{plan}"
-    );
-    assert!(
-        a.ftq(0, "store backup --to tuesday")
-            .contains("not used since its restore")
-    );
-    assert!(
-        restored.contains("leave no copy here") && restored.contains("node-1/replaced-1"),
-        "{restored}"
-    );
+    assert!(plan.contains("may be lost") && !plan.contains("need no recovery"), "{plan}");
+    assert!(a.ftq(0, "store backup --to tuesday").contains("not used since its restore"));
+    assert!(restored.contains("leave no copy here") && restored.contains("node-1/replaced-1"), "{restored}");
 }
 
 #[test]
@@ -208,18 +186,14 @@ fn a_node_that_is_restored_twice_into_one_epoch_does_not_vote() {
 fn a_machine_from_before_a_recovery_gets_no_address_into_the_log() {
     let [a, b, c, d, e] = Machine::several(3);
     drop(serve([&a, &b, &c]));
-    [&a, &d, &e]
-        .into_iter()
-        .for_each(|machine| machine.list_founders(&[&a, &d, &e]));
+    [&a, &d, &e].into_iter().for_each(|machine| machine.list_founders(&[&a, &d, &e]));
     a.ftq(0, "store backup --to left");
     a.ftq(0, "store recover --from left --yes");
     fs::rename(a.path("node-2"), d.path("node-2")).unwrap();
     fs::rename(a.path("node-3"), e.path("node-3")).unwrap();
     let [_first, second, third] = start([&a, &d, &e], "");
     [&a, &d, &e].into_iter().for_each(Machine::catch_up);
-    wait_until("the transfer", || {
-        a.command("client members transfer 1").run().status.success()
-    });
+    wait_until("the transfer", || a.command("client members transfer 1").run().status.success());
     drop(second);
     let _old = b.start("--id 2");
     a.shows("/health", "Node 2: in epoch 0");
@@ -242,9 +216,7 @@ fn founders_stop_serving_when_the_cluster_was_recovered_without_them() {
     let first = a.start("--id 1");
     assert_eq!(a.ask("pop 1"), "1");
     let _dropped = [b.start("--id 2"), c.start("--id 3")];
-    [&b, &c]
-        .into_iter()
-        .for_each(|machine| machine.shows("/health/ready", "not ready: this node serves nobody"));
+    [&b, &c].into_iter().for_each(|machine| machine.shows("/health/ready", "not ready: this node serves nobody"));
     a.shows("/health", "another history");
     assert!(b.ftq(1, "client --patience 60 pop 1").contains("is empty"));
     assert_eq!(first.printed().matches("refuses Node 2").count(), 1);
@@ -260,9 +232,7 @@ fn nodes_with_swapped_folders_found_no_cluster() {
         let swapped = [(1, &a, &b), (2, &b, &c), (3, &c, &a)];
         let _nodes =
             swapped.map(|(id, own, next)| own.start(&format!("--id {id} --data {} {flag}", next.path("").display())));
-        [&a, &b, &c]
-            .into_iter()
-            .for_each(|machine| machine.shows("/health/ready", "check --id and --data"));
+        [&a, &b, &c].into_iter().for_each(|machine| machine.shows("/health/ready", "check --id and --data"));
         a.ftq(2, "client --patience 1 create_queue 8");
     }
     let _nodes = start([&a, &b, &c], "");
@@ -295,10 +265,7 @@ fn the_backup_of_a_member_that_is_behind_warns() {
     drop(third);
     a.ask("push 1 2");
     a.ask("push 1 3");
-    assert!(
-        c.ftq(0, "store backup --to monday")
-            .contains("the cluster already had entry")
-    );
+    assert!(c.ftq(0, "store backup --to monday").contains("the cluster already had entry"));
     assert!(!a.ftq(0, "store backup --to monday").contains("may lack"));
 }
 
@@ -308,44 +275,29 @@ fn the_backup_of_a_member_that_is_behind_warns() {
 fn nodes_that_never_found_wait_for_a_restore_from_archives() {
     let [a, b, c] = Machine::several(3);
     let (machines, nodes) = ([&a, &b, &c], serve([&a, &b, &c]));
-    let archives = machines
-        .map(|machine| machine.command("store backup --to -").run().stdout)
-        .concat();
+    let archives = machines.map(|machine| machine.command("store backup --to -").run().stdout).concat();
     drop(nodes);
     for (machine, id) in machines.iter().zip(1..) {
         fs::remove_dir_all(machine.path(&format!("node-{id}"))).unwrap();
         fs::remove_dir_all(machine.path("state")).unwrap();
     }
     let nodes = start(machines, "--never-found");
-    machines
-        .into_iter()
-        .for_each(|machine| machine.shows("/health/ready", "founds no cluster"));
+    machines.into_iter().for_each(|machine| machine.shows("/health/ready", "founds no cluster"));
     a.ftq(2, "client --patience 1 create_queue 8");
     drop(nodes);
     let restore = |machine: &Machine, flags: &str, input: &[u8]| {
         fs::write(machine.path("input"), input).unwrap();
         let line = format!("\"$0\" store restore --from - {flags} < input");
-        command("sh")
-            .args(["-c", &line, FTQ])
-            .current_dir(machine.path(""))
-            .code_and_text()
+        command("sh").args(["-c", &line, FTQ]).current_dir(machine.path("")).code_and_text()
     };
-    for (input, why) in [
-        (&[][..], "has no backup"),
-        (&archives[..3_000], "standard input"),
-        (&archives.repeat(2), "two copies"),
-    ] {
+    for (input, why) in
+        [(&[][..], "has no backup"), (&archives[..3_000], "standard input"), (&archives.repeat(2), "two copies")]
+    {
         let (code, printed) = restore(&a, "--id 1", input);
         assert!(code == 2 && printed.contains(why), "{printed}");
     }
     let (_, printed) = restore(&a, "--id 1", &archives);
-    let epoch = printed
-        .split("with --epoch ")
-        .nth(1)
-        .expect(&printed)
-        .lines()
-        .next()
-        .unwrap();
+    let epoch = printed.split("with --epoch ").nth(1).expect(&printed).lines().next().unwrap();
     for (machine, id) in [(&b, 2), (&c, 3)] {
         assert_eq!(restore(machine, &format!("--id {id} --epoch {epoch}"), &archives).0, 0);
     }
@@ -396,17 +348,11 @@ fn a_restore_warns_of_a_frozen_node_a_wrong_id_and_a_foreign_backup() {
     drop(first);
     send("STOP", second.pid());
     let printed = a.ftq(0, "store restore --from monday --id 1");
-    assert!(
-        printed.contains("does not answer as Node 2") && !printed.contains("Check --"),
-        "{printed}"
-    );
+    assert!(printed.contains("does not answer as Node 2") && !printed.contains("Check --"), "{printed}");
     drop(second);
     let epoch = printed.split_once("--epoch ").unwrap().1.lines().next().unwrap();
     let restore = format!("store restore --from {}", a.path("monday").display());
-    assert!(
-        b.ftq(0, &format!("{restore} --id 1 --epoch {epoch}"))
-            .contains("Check --id")
-    );
+    assert!(b.ftq(0, &format!("{restore} --id 1 --epoch {epoch}")).contains("Check --id"));
     drop(serve([&other]));
     assert!(other.ftq(0, &restore).contains("from another cluster"));
 }
@@ -419,11 +365,7 @@ fn peers_report_a_mistyped_address() {
     drop(third);
     let [unused] = Machine::several(1);
     let host = |machine: &Machine| format!("id = 3\nhost = \"{}\"", machine.node().host);
-    fs::write(
-        c.file(),
-        fs::read_to_string(c.file()).unwrap().replace(&host(&c), &host(&unused)),
-    )
-    .unwrap();
+    fs::write(c.file(), fs::read_to_string(c.file()).unwrap().replace(&host(&c), &host(&unused))).unwrap();
     let _third = c.start(&format!("--id 3 --listen {}", c.node().host));
     first.says("which it names as its address");
 }
@@ -434,22 +376,14 @@ fn a_recovery_in_memory_warns_of_its_loss() {
     let machines @ [a, b, c] = &Machine::several(3);
     for machine in machines {
         let text = fs::read_to_string(machine.file()).unwrap();
-        fs::write(
-            machine.file(),
-            text.replace("storage = \"sqlite\"", "storage = \"memory\""),
-        )
-        .unwrap();
+        fs::write(machine.file(), text.replace("storage = \"sqlite\"", "storage = \"memory\"")).unwrap();
     }
     let [first, second, kept] = serve([a, b, c]);
     drop((first, second));
     let [first, _second] = start([a, b], "");
     first.says("Operations that only these logs had are lost");
     c.catch_up();
-    assert!(
-        !kept.printed().contains("Node 3 is in another history"),
-        "{}",
-        kept.printed()
-    );
+    assert!(!kept.printed().contains("Node 3 is in another history"), "{}", kept.printed());
 }
 
 #[test]
@@ -462,9 +396,7 @@ fn a_folder_that_a_move_has_left_behind_proves_nothing_although_the_file_has_the
     // Like a cloned disk, this folder keeps its identity.
     fs::remove_file(new.path("node-3/origin")).unwrap();
     let third = new.take_over(3, &a);
-    wait_until("the log has the address", || {
-        a.state().is_some_and(|state| state.configuration_index.0 > 0)
-    });
+    wait_until("the log has the address", || a.state().is_some_and(|state| state.configuration_index.0 > 0));
     a.catch_up();
     drop(first);
     b.ask("push 1 2");
@@ -474,9 +406,6 @@ fn a_folder_that_a_move_has_left_behind_proves_nothing_although_the_file_has_the
     a.ftq(0, "store backup --to monday");
     for from in ["", "--from monday"] {
         let plan = a.ftq(0, &format!("store recover --dry-run {from}"));
-        assert!(
-            plan.contains("left behind by a move") && plan.contains("may be lost"),
-            "{plan}"
-        );
+        assert!(plan.contains("left behind by a move") && plan.contains("may be lost"), "{plan}");
     }
 }

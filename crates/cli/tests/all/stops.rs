@@ -119,11 +119,7 @@ fn no_item_is_lost(servers: &mut Servers, pop: impl Fn(&Pops) + Sync, stop: impl
             servers.supervisor.start(id).unwrap();
         }
     }
-    let (gone, items, unknown) = (
-        before - size(servers),
-        pops.items.into_inner(),
-        pops.unknown.into_inner(),
-    );
+    let (gone, items, unknown) = (before - size(servers), pops.items.into_inner(), pops.unknown.into_inner());
     assert!(
         (items..=items + unknown).contains(&gone),
         "{gone} items are gone, clients got {items}, and {unknown} outcomes are unknown"

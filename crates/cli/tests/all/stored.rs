@@ -64,9 +64,7 @@ fn a_cluster_continues_from_a_backup() {
     servers.wait_for_all();
     let (code, printed) = servers.store(&["show"]);
     assert!(code == 0 && printed.contains("push 1 45"), "{printed}");
-    let mut terms = printed
-        .split("term ")
-        .map(|rest| rest.bytes().take_while(u8::is_ascii_digit));
+    let mut terms = printed.split("term ").map(|rest| rest.bytes().take_while(u8::is_ascii_digit));
     assert!(terms.all(|digits| digits.count() < 6), "{printed}");
 }
 
@@ -90,12 +88,7 @@ fn a_founder_is_replaced_in_the_file_only_by_a_restore() {
         servers.config = Arc::new(ClusterConfig::read(&servers.file()).unwrap());
         servers.supervisor.start(NodeId(4)).unwrap();
         eventually(WITHIN, "the new node refuses", || servers.supervisor.take_ended().pop());
-        assert!(
-            servers
-                .supervisor
-                .last_error_line(NodeId(4))
-                .contains("Node 3 has data")
-        );
+        assert!(servers.supervisor.last_error_line(NodeId(4)).contains("Node 3 has data"));
         // On a machine of its own, a node has only its log.
         let (third, aside) = (servers.config.folder_of(NodeId(3)), servers.folder().join("aside"));
         fs::rename(&third, &aside).unwrap();
@@ -149,9 +142,7 @@ fn a_node_that_was_not_restored_takes_no_part() {
     servers.supervisor.kill(NodeId(2));
     fs::remove_dir_all(servers.config.folder_of(NodeId(2))).unwrap();
     servers.supervisor.start(NodeId(2)).unwrap();
-    eventually(WITHIN, "it votes again", || {
-        server::probe::check_ready(&servers.config, NodeId(2)).ok()
-    });
+    eventually(WITHIN, "it votes again", || server::probe::check_ready(&servers.config, NodeId(2)).ok());
     servers.supervisor.kill(NodeId(1));
     assert_eq!(servers.ask("qsize 1"), Answer::Size(0));
 }
@@ -175,8 +166,5 @@ fn a_damaged_node_does_not_prevent_the_backup_of_the_others() {
     let copies = servers.folder().join("copies");
     let (code, printed) = servers.store(&["backup", "--to", copies.to_str().unwrap()]);
     assert!(code == 2 && printed.contains("Node 1 was not copied"), "{printed}");
-    assert_eq!(
-        ["node-1", "node-2", "node-3"].map(|node| copies.join(node).exists()),
-        [false, true, true]
-    );
+    assert_eq!(["node-1", "node-2", "node-3"].map(|node| copies.join(node).exists()), [false, true, true]);
 }

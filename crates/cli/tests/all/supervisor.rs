@@ -45,27 +45,17 @@ fn only_one_cluster_at_a_time_uses_a_folder() {
     let refused = cluster(&folder).start().finish();
     let why = String::from_utf8(refused.stderr).unwrap();
     assert_eq!((refused.status.code(), refused.stdout.len()), (Some(2), 0), "{why}");
-    assert!(
-        why.contains("my cluster is in use: a cluster already runs there"),
-        "{why}"
-    );
+    assert!(why.contains("my cluster is in use: a cluster already runs there"), "{why}");
     assert!(why.contains(&format!("as process {}.", first.id())), "{why}");
     assert_eq!(first.stop("TERM"), Some(0));
     assert!(fs::read(&run).unwrap().starts_with(b"FTQR"));
     assert_eq!(fs::read_to_string(&before).unwrap(), "the previous run");
 
     // The printed commands work for a path with a space.
-    for (before, path) in [
-        ("ftq client --config ", folder.join("cluster.toml")),
-        ("ftq open ", run),
-    ] {
+    for (before, path) in [("ftq client --config ", folder.join("cluster.toml")), ("ftq open ", run)] {
         let line = first.line(before);
         let (_, arguments) = line.split_once(before).unwrap();
-        assert_eq!(
-            shlex::split(arguments),
-            Some(vec![path.to_str().unwrap().to_owned()]),
-            "{line}"
-        );
+        assert_eq!(shlex::split(arguments), Some(vec![path.to_str().unwrap().to_owned()]), "{line}");
     }
 
     // A crash releases the folder.
@@ -87,10 +77,7 @@ fn a_cluster_starts_only_if_a_majority_has_its_ports() {
     let nodes = &servers.config.nodes;
     let [_first, second] = [0, 1].map(|at| TcpListener::bind(nodes[at].address()).unwrap());
     let mut refused = cluster(servers.folder()).start();
-    refused.line(&format!(
-        "uses 2 ports of this one: {}, {}.",
-        nodes[0].port, nodes[1].port
-    ));
+    refused.line(&format!("uses 2 ports of this one: {}, {}.", nodes[0].port, nodes[1].port));
     assert_eq!(refused.exit_code(), Some(2));
     assert_eq!(fs::read_dir(servers.folder()).unwrap().count(), 1, "only cluster.toml");
     drop(second);
@@ -101,16 +88,8 @@ fn a_cluster_starts_only_if_a_majority_has_its_ports() {
 #[cfg_attr(not(target_os = "linux"), ignore = "needs Linux")]
 fn only_one_evaluation_at_a_time_uses_a_folder() {
     let folder = tempfile::tempdir().unwrap();
-    let mut evaluate = ftq_command(&[
-        "evaluate",
-        "--against",
-        "simulator",
-        "--turns",
-        "30",
-        "--seconds",
-        "60",
-        "--out",
-    ]);
+    let mut evaluate =
+        ftq_command(&["evaluate", "--against", "simulator", "--turns", "30", "--seconds", "60", "--out"]);
     let first = evaluate.arg(folder.path()).start();
     let saved = folder.path().join("runs/saved");
     eventually(WITHIN, "it saves runs", || fs::write(&saved, "").ok());
@@ -132,14 +111,8 @@ fn configure_prints_the_commands_that_fit_the_hosts() {
         let mut configure = ftq_command(&["configure", "--config", "my cluster.toml"]);
         let created = configure.args(hosts.split(' ')).current_dir(&folder).start();
         created.line(advice);
-        assert_eq!(
-            created.line(flags),
-            format!("  ftq node --config 'my cluster.toml' {flags}")
-        );
-        configure
-            .args(["--storage", "log"])
-            .start()
-            .line("`ftq store convert --config 'my cluster.toml' --to log`");
+        assert_eq!(created.line(flags), format!("  ftq node --config 'my cluster.toml' {flags}"));
+        configure.args(["--storage", "log"]).start().line("`ftq store convert --config 'my cluster.toml' --to log`");
     }
 }
 
@@ -153,9 +126,7 @@ fn servers_that_cannot_print_keep_running() {
     // The supervisor reports the end of this node.
     let killed = process_of(servers.folder(), 2);
     send("KILL", killed);
-    wait_until("the supervisor has noticed it", || {
-        !Path::new(&format!("/proc/{killed}")).exists()
-    });
+    wait_until("the supervisor has noticed it", || !Path::new(&format!("/proc/{killed}")).exists());
     new_queue(&client, 8);
     assert_eq!(cluster.stop("TERM"), Some(0));
 
@@ -240,13 +211,7 @@ fn a_page_takes_the_next_free_port() {
         server.line(&format!("port {port} is not free, so the page has port "));
         let line = server.line("http://127.0.0.1:");
         let address = &line[line.find("http").unwrap()..];
-        let page = agent()
-            .get(address)
-            .call()
-            .unwrap()
-            .body_mut()
-            .read_to_string()
-            .unwrap();
+        let page = agent().get(address).call().unwrap().body_mut().read_to_string().unwrap();
         assert!(page.contains("A built page"), "{arguments:?}: {page}");
         assert_eq!(server.stop("TERM"), Some(0), "{arguments:?}");
     }
@@ -302,15 +267,7 @@ fn a_prompt_survives_a_paste_and_ctrl_c() {
     let mut servers = Servers::started(3);
     let leader = servers.leader_within(WITHIN);
     let (file, state) = (servers.file(), servers.folder().join("state of the person"));
-    let client = [
-        "exec",
-        FTQ,
-        "client",
-        "--patience",
-        "60",
-        "--config",
-        file.to_str().unwrap(),
-    ];
+    let client = ["exec", FTQ, "client", "--patience", "60", "--config", file.to_str().unwrap()];
     let client = shlex::try_join(client).unwrap();
     let start = || {
         let mut command = command("script");

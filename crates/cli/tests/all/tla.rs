@@ -28,10 +28,7 @@ fn starts(module: &str) -> Vec<String> {
 
 #[test]
 fn a_recorded_boot_forgets_the_memory_of_its_node() {
-    for (file, last) in [
-        ("recorded/restart.ftq", "Restart"),
-        ("released/7503e0a/branch.ftqr", "Wipe Restart"),
-    ] {
+    for (file, last) in [("recorded/restart.ftq", "Restart"), ("released/7503e0a/branch.ftqr", "Wipe Restart")] {
         assert_eq!(starts(&module(file)).last().unwrap(), last, "{file}");
     }
 }

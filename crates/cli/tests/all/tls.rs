@@ -54,11 +54,7 @@ fn issue(authority: &Authority, host: &str, until: SystemTime, folder: &Path) {
 
 /// Waits until a log in the folder of the cluster has this text. Returns the log.
 fn logged(servers: &Servers, file: &str, text: &str) -> String {
-    eventually(WITHIN, text, || {
-        fs::read_to_string(servers.folder().join(file))
-            .ok()
-            .filter(|log| log.contains(text))
-    })
+    eventually(WITHIN, text, || fs::read_to_string(servers.folder().join(file)).ok().filter(|log| log.contains(text)))
 }
 
 /// Returns the body of an answer. Accepts any certificate, as the probes of Kubernetes do.
@@ -67,10 +63,7 @@ fn get(address: &str, path: &str) -> String {
                    c = http.client.HTTPSConnection(sys.argv[1], context=ssl._create_unverified_context(), timeout=60)\n\
                    c.request('GET', sys.argv[2])\n\
                    print(c.getresponse().read().decode(), end='')";
-    command("python3")
-        .args(["-c", program, address, path])
-        .code_and_text()
-        .1
+    command("python3").args(["-c", program, address, path]).code_and_text().1
 }
 
 #[test]
@@ -85,17 +78,11 @@ fn an_expired_certificate_is_explained_and_renewed_without_a_restart() {
     let (front, url) = front(&servers);
     let addresses = [&node.address(), url.trim_start_matches("https://")];
 
-    logged(
-        &servers,
-        "debug/node-1.err",
-        &format!("no connection to Node 2: {EXPIRED}"),
-    );
+    logged(&servers, "debug/node-1.err", &format!("no connection to Node 2: {EXPIRED}"));
     front.line(EXPIRED);
     let client = servers.client();
     eventually(WITHIN, "the client gives the reason once", || {
-        client
-            .obstacles()
-            .filter(|why| why.starts_with(&format!("Node 1, Node 2: {EXPIRED}")))
+        client.obstacles().filter(|why| why.starts_with(&format!("Node 1, Node 2: {EXPIRED}")))
     });
     for address in addresses {
         let ready = get(address, "/health/ready");
@@ -111,10 +98,7 @@ fn an_expired_certificate_is_explained_and_renewed_without_a_restart() {
         wait_until("it is ready", || get(address, "/health/ready") == "ok\n");
     }
     let log = logged(&servers, "debug/node-1.err", "now uses the new certificate");
-    assert!(
-        !log.contains("expires on") && log.matches("TLS failed").count() < 5,
-        "{log}"
-    );
+    assert!(!log.contains("expires on") && log.matches("TLS failed").count() < 5, "{log}");
 }
 
 #[test]
@@ -141,22 +125,13 @@ fn a_node_warns_before_expiry_and_keeps_its_certificate_if_the_new_one_is_unusab
     issue(&certify(&host, &folder.join("others")), &host, now + DAY, &folder);
     still_serves("cannot be used: its certificate is from an unknown authority");
     for file in ["node.pem", "ca.pem"] {
-        File::options()
-            .write(true)
-            .open(folder.join(file))
-            .unwrap()
-            .set_len(200)
-            .unwrap();
+        File::options().write(true).open(folder.join(file)).unwrap().set_len(200).unwrap();
     }
     still_serves("node.pem: it has an incomplete");
     still_serves("keeps its previous authority");
     let mut expiring = CertificateParams::new(Vec::new()).unwrap();
     (expiring.is_ca, expiring.not_after) = (IsCa::Ca(BasicConstraints::Unconstrained), (now + DAY).into());
-    fs::write(
-        folder.join("ca.pem"),
-        expiring.self_signed(authority.key()).unwrap().pem(),
-    )
-    .unwrap();
+    fs::write(folder.join("ca.pem"), expiring.self_signed(authority.key()).unwrap().pem()).unwrap();
     still_serves("ca.pem expires on");
 }
 
@@ -186,9 +161,7 @@ fn connections_are_encrypted() {
     // A client that trusts another authority refuses the certificates of the nodes.
     let others = folder.join("others");
     certify(&member.host, &others);
-    let text = fs::read_to_string(servers.file())
-        .unwrap()
-        .replace("tls/ca.pem", "tls/others/ca.pem");
+    let text = fs::read_to_string(servers.file()).unwrap().replace("tls/ca.pem", "tls/others/ca.pem");
     let distrusts = ClusterConfig::parse(&text, servers.folder()).unwrap();
     let client = ClusterClient::open(&Arc::new(distrusts), Box::new(|_| {})).unwrap();
     let why = eventually(WITHIN, "it refuses all nodes", || {
@@ -206,10 +179,7 @@ fn the_printed_authority_has_no_private_key() {
     let authority = certify("one", &folder);
     let key = authority.key().serialize_pem();
     fs::write(folder.join("ca.pem"), format!("{key}{}{key}", authority.pem())).unwrap();
-    assert_eq!(
-        typed("ftq credentials authority", servers.folder()).succeed(),
-        authority.pem()
-    );
+    assert_eq!(typed("ftq credentials authority", servers.folder()).succeed(), authority.pem());
 }
 
 /// A URL has brackets around such an address, a certificate has none.
@@ -246,9 +216,7 @@ fn a_key_of_a_rare_kind_works_or_the_error_names_the_feature() {
     fs::create_dir_all(&folder).unwrap();
     let openssl = |arguments: &str| {
         let mut openssl = command("openssl");
-        openssl
-            .current_dir(&folder)
-            .args("req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-521".split(' '));
+        openssl.current_dir(&folder).args("req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-521".split(' '));
         assert_eq!(openssl.args(arguments.split(' ')).code_and_text().0, 0);
     };
     openssl("-subj /CN=authority -keyout ca.key -out ca.pem");
@@ -276,18 +244,13 @@ fn clients_that_leave_are_not_logged() {
         let servers = servers.start_all();
         new_queue(&servers.client(), 7);
         let mut client = command(FTQ);
-        client
-            .args(["client", "--patience", "60", "qsize", "1"])
-            .env("FTQUEUE_CONFIG", servers.file());
+        client.args(["client", "--patience", "60", "qsize", "1"]).env("FTQUEUE_CONFIG", servers.file());
         for _ in 0..10 {
             assert_eq!(client.run().stdout, b"0\n");
         }
         for id in 1..=3 {
             let log = logged(&servers, &format!("debug/node-{id}.err"), "runs");
-            assert!(
-                !log.contains("a connection ended") && !log.contains("was refused"),
-                "{log}"
-            );
+            assert!(!log.contains("a connection ended") && !log.contains("was refused"), "{log}");
         }
     }
 }
@@ -299,25 +262,14 @@ fn a_node_with_an_expired_intermediate_certificate_is_not_ready() {
     let (node, folder) = (servers.config.nodes[0].clone(), servers.folder().join("tls"));
     let mut middle = CertificateParams::new(Vec::new()).unwrap();
     middle.distinguished_name.push(rcgen::DnType::CommonName, "middle");
-    (middle.is_ca, middle.not_after) = (
-        IsCa::Ca(BasicConstraints::Unconstrained),
-        (SystemTime::now() - DAY).into(),
-    );
+    (middle.is_ca, middle.not_after) = (IsCa::Ca(BasicConstraints::Unconstrained), (SystemTime::now() - DAY).into());
     let middle =
         CertifiedIssuer::signed_by(middle, KeyPair::generate().unwrap(), &certify(&node.host, &folder)).unwrap();
     issue(&middle, &node.host, SystemTime::now() + DAY * 365, &folder);
-    fs::write(
-        folder.join("node.pem"),
-        fs::read_to_string(folder.join("node.pem")).unwrap() + &middle.pem(),
-    )
-    .unwrap();
+    fs::write(folder.join("node.pem"), fs::read_to_string(folder.join("node.pem")).unwrap() + &middle.pem()).unwrap();
     let servers = servers.with_config(TLS).start_all();
     // The check for readiness gives this warning.
-    logged(
-        &servers,
-        "debug/node-1.err",
-        "others refuse new connections to this server: its certificate expired",
-    );
+    logged(&servers, "debug/node-1.err", "others refuse new connections to this server: its certificate expired");
 }
 
 #[test]
@@ -333,11 +285,7 @@ fn a_node_warns_of_an_expired_authority() {
     fs::write(folder.join("ca.pem"), root.pem()).unwrap();
     issue(&root, &node.host, SystemTime::now() + DAY * 365, &folder);
     let servers = servers.with_config(TLS).start_all();
-    logged(
-        &servers,
-        "debug/node-1.err",
-        "other clients, such as curl, refuse this server",
-    );
+    logged(&servers, "debug/node-1.err", "other clients, such as curl, refuse this server");
 }
 
 #[test]
@@ -348,19 +296,12 @@ fn a_leader_whose_certificate_fails_its_own_check_hands_over() {
     for machine in machines {
         fs::create_dir(machine.path("tls")).unwrap();
         fs::write(machine.path("tls/ca.pem"), authority.pem()).unwrap();
-        issue(
-            &authority,
-            &machine.node().host,
-            SystemTime::now() + DAY * 365,
-            &machine.path("tls"),
-        );
+        issue(&authority, &machine.node().host, SystemTime::now() + DAY * 365, &machine.path("tls"));
         fs::write(machine.file(), fs::read_to_string(machine.file()).unwrap() + TLS).unwrap();
     }
     let [first, _second, _third] = start([a, b, c], "");
     b.make_leader(1);
     fs::write(a.path("tls/ca.pem"), certify(&a.node().host, &a.path("second")).pem()).unwrap();
     first.says("this server: its certificate is from an unknown authority");
-    eventually(WITHIN, "another node leads", || {
-        b.roster().leader.filter(|leader| *leader != 1)
-    });
+    eventually(WITHIN, "another node leads", || b.roster().leader.filter(|leader| *leader != 1));
 }

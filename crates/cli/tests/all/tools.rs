@@ -32,8 +32,6 @@ pub(crate) fn python() -> Command {
 pub(crate) fn typed(line: &str, folder: &Path) -> Command {
     let arguments = line.trim().strip_prefix("ftq ").expect(line);
     let mut shell = command("sh");
-    shell
-        .args(["-c", &format!("exec \"$0\" {arguments}"), FTQ])
-        .current_dir(folder);
+    shell.args(["-c", &format!("exec \"$0\" {arguments}"), FTQ]).current_dir(folder);
     shell
 }

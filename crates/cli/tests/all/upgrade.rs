@@ -45,10 +45,7 @@ fn the_raised_limit_gives_old_tables_the_new_version() {
     database.pragma_update(None, "user_version", 2).unwrap();
     let servers = servers.start_all();
     assert!(create(&servers.client(), 1).is_ok());
-    assert_eq!(
-        database.pragma_query_value(None, "user_version", |row| row.get(0)),
-        Ok(3)
-    );
+    assert_eq!(database.pragma_query_value(None, "user_version", |row| row.get(0)), Ok(3));
 }
 
 #[test]
@@ -61,10 +58,7 @@ fn a_node_refuses_the_previous_release_and_says_how_to_upgrade() {
     let hello = json!({ "ftqueue": 3, "cluster": "", "caller": "client", "to": 0, "nonce": vec![0; 16] });
     socket.send(Message::text(hello.to_string())).unwrap();
     let answer = socket.read().unwrap().into_text().unwrap();
-    assert!(
-        answer.contains("refused") && answer.contains("stop all nodes"),
-        "{answer}"
-    );
+    assert!(answer.contains("refused") && answer.contains("stop all nodes"), "{answer}");
 }
 
 #[test]

@@ -50,8 +50,7 @@ impl WordHash {
 
     /// Returns the hash of all words, of which these are the last.
     pub(crate) fn finish<const N: usize>(self, last: [u64; N]) -> u64 {
-        last.iter()
-            .fold(self.0, |hash, word| mix(hash ^ mix(*word)).wrapping_add(BASE))
+        last.iter().fold(self.0, |hash, word| mix(hash ^ mix(*word)).wrapping_add(BASE))
     }
 }
 

@@ -15,9 +15,7 @@ pub struct Items(Arc<Vec<i64>>);
 impl Items {
     /// Returns the items, or `None` if they are too few or too many.
     pub fn new(items: Vec<i64>) -> Option<Items> {
-        (2..=ITEMS_AT_ONCE_MAX)
-            .contains(&items.len())
-            .then(|| Items(Arc::new(items)))
+        (2..=ITEMS_AT_ONCE_MAX).contains(&items.len()).then(|| Items(Arc::new(items)))
     }
 
     /// Returns the items as a slice.

@@ -66,17 +66,11 @@ impl FtQueue {
             Command::OpenKeyedSession { nonce, key, elapsed_ms } => {
                 let opened_ms = self.sessions.now_ms().saturating_add(u64::from(*elapsed_ms));
                 let key = SessionKey { key: *key, opened_ms };
-                let Limits {
-                    sessions_max, keys_max, ..
-                } = self.limits;
+                let Limits { sessions_max, keys_max, .. } = self.limits;
                 let opened = self.sessions.open_keyed(index, *nonce, key, sessions_max, keys_max);
                 opened.map_or(Output::TooManyKeys, Output::SessionOpened)
             }
-            Command::Write {
-                session,
-                sequence,
-                write,
-            } => {
+            Command::Write { session, sequence, write } => {
                 let apply = || self.queues.write(write, &self.limits);
                 self.sessions.write(index, *session, *sequence, apply)
             }
@@ -106,19 +100,11 @@ impl FtQueue {
         match *read {
             Read::GetQid { label } => {
                 label.check()?;
-                self.queues
-                    .by_label
-                    .get(&label)
-                    .map(|qid| Answer::Qid(*qid))
-                    .ok_or(QueueError::NoSuchLabel)
+                self.queues.by_label.get(&label).map(|qid| Answer::Qid(*qid)).ok_or(QueueError::NoSuchLabel)
             }
-            Read::Top { qid } => self
-                .queues
-                .get(qid)?
-                .items
-                .front()
-                .map(|item| Answer::Item(*item))
-                .ok_or(QueueError::Empty),
+            Read::Top { qid } => {
+                self.queues.get(qid)?.items.front().map(|item| Answer::Item(*item)).ok_or(QueueError::Empty)
+            }
             Read::Qsize { qid } => Ok(Answer::Size(self.queues.get(qid)?.items.len() as u64)),
         }
     }
@@ -135,11 +121,7 @@ impl FtQueue {
     /// Returns the queue with this id, if there is one.
     pub fn queue(&self, qid: QueueId) -> Option<QueueView<'_>> {
         let Queue { label, items, .. } = self.queues.get(qid).ok()?;
-        Some(QueueView {
-            qid,
-            label: *label,
-            items,
-        })
+        Some(QueueView { qid, label: *label, items })
     }
 
     /// Reports whether the machine has applied [`Command::RaiseQueueLimit`].
@@ -206,20 +188,13 @@ impl FtQueue {
     pub fn digest(&self) -> u64 {
         let count_and_limit = self.queues.all.len() as u64 | u64::from(self.is_queue_limit_raised()) << 63;
         let digest = hash_words([count_and_limit, self.queues.digest, self.sessions.digest()]);
-        let digest = self
-            .disks
-            .iter()
-            .fold(digest, |digest, disk| hash_words([digest, *disk as u64]));
-        self.history
-            .map_or(digest, |name| hash_words([digest, name.index, name.nonce]))
+        let digest = self.disks.iter().fold(digest, |digest, disk| hash_words([digest, *disk as u64]));
+        self.history.map_or(digest, |name| hash_words([digest, name.index, name.nonce]))
     }
 
     /// Returns the serialized form of the machine without its sessions, for runs without the rule `sessions_in_snapshot`.
     pub fn without_sessions(&self) -> impl Serialize {
-        SerializedMachine {
-            sessions: Vec::new(),
-            ..self.serialized()
-        }
+        SerializedMachine { sessions: Vec::new(), ..self.serialized() }
     }
 }
 
@@ -262,13 +237,7 @@ impl Queues {
         for item in &items {
             hash.push(*item);
         }
-        let mut queue = Queue {
-            label,
-            items,
-            hash,
-            name_hash: WordHash::start(4, [qid.0, label.0 as u64]),
-            digest: 0,
-        };
+        let mut queue = Queue { label, items, hash, name_hash: WordHash::start(4, [qid.0, label.0 as u64]), digest: 0 };
         queue.update_digest(&mut self.digest);
         self.all.push(queue);
         self.by_label.insert(label, qid);
@@ -309,10 +278,7 @@ impl Queues {
 
 /// Returns the position of a queue in [`Queues::all`]. Ids that no queue has give a position after the end.
 fn position(qid: QueueId) -> usize {
-    qid.0
-        .checked_sub(1)
-        .and_then(|position| usize::try_from(position).ok())
-        .unwrap_or(usize::MAX)
+    qid.0.checked_sub(1).and_then(|position| usize::try_from(position).ok()).unwrap_or(usize::MAX)
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -347,11 +313,7 @@ impl Queue {
 
 impl Label {
     fn check(self) -> Result<(), QueueError> {
-        if (LABEL_MIN..=LABEL_MAX).contains(&self.0) {
-            Ok(())
-        } else {
-            Err(QueueError::LabelOutOfRange)
-        }
+        if (LABEL_MIN..=LABEL_MAX).contains(&self.0) { Ok(()) } else { Err(QueueError::LabelOutOfRange) }
     }
 }
 
@@ -432,9 +394,7 @@ impl<'de> Deserialize<'de> for FtQueue {
         let keys = sessions.iter().filter(|(_, session)| session.key.is_some()).count();
         let are_too_many = keys > machine.limits.keys_max || sessions.len() - keys > machine.limits.sessions_max;
         if are_too_many || !sessions.is_sorted_by(|a, b| a.0 < b.0) {
-            return Err(D::Error::custom(
-                "there are too many sessions, or they are not in the order of their ids",
-            ));
+            return Err(D::Error::custom("there are too many sessions, or they are not in the order of their ids"));
         }
         for (id, session) in sessions {
             machine.sessions.replace(id, session);
@@ -458,19 +418,13 @@ impl FtQueue {
         for queue in &self.queues.all {
             queues.push((queue.label, Cow::Borrowed(&queue.items)));
         }
-        SerializedMachine {
-            queues,
-            sessions: self.sessions.iter().collect(),
-        }
+        SerializedMachine { queues, sessions: self.sessions.iter().collect() }
     }
 
     /// Creates a machine with other limits.
     #[cfg(test)]
     pub(crate) fn with_limits(limits: Limits) -> FtQueue {
-        FtQueue {
-            limits,
-            ..FtQueue::default()
-        }
+        FtQueue { limits, ..FtQueue::default() }
     }
 }
 

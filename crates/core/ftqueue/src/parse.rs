@@ -96,19 +96,13 @@ impl FromStr for Operation {
 impl OperationHelp {
     /// Returns the operation with this name, in upper or lower case.
     pub fn named(name: &str) -> Option<&'static OperationHelp> {
-        Operation::HELP
-            .iter()
-            .find(|operation| operation.name.eq_ignore_ascii_case(name))
+        Operation::HELP.iter().find(|operation| operation.name.eq_ignore_ascii_case(name))
     }
 
     /// Returns the operation that a person who typed `word` may have meant: one whose name starts or ends with it, or differs by few
     /// letters.
     pub fn nearest(word: &str) -> Option<&'static OperationHelp> {
-        let word: String = word
-            .to_ascii_lowercase()
-            .chars()
-            .map(|c| if c == '-' { '_' } else { c })
-            .collect();
+        let word: String = word.to_ascii_lowercase().chars().map(|c| if c == '-' { '_' } else { c }).collect();
         let word = word.split(['(', ',', ';', ':']).next().unwrap_or_default();
         if word.chars().count() < 2 {
             return None;
@@ -139,42 +133,29 @@ impl Arguments<'_> {
         if (LABEL_MIN..=LABEL_MAX).contains(&label) {
             Ok(Label(label))
         } else {
-            Err(ParseError::OutOfRange {
-                argument: Argument::Label,
-                word,
-            })
+            Err(ParseError::OutOfRange { argument: Argument::Label, word })
         }
     }
 
     fn end(mut self) -> Result<(), ParseError> {
         match self.words.next() {
             None => Ok(()),
-            Some(word) => Err(ParseError::ExtraArgument {
-                operation: self.operation,
-                word: shortened(word, WORD_LETTERS_MAX),
-            }),
+            Some(word) => {
+                Err(ParseError::ExtraArgument { operation: self.operation, word: shortened(word, WORD_LETTERS_MAX) })
+            }
         }
     }
 
     /// Returns the next word, and its value as an integer.
     fn integer<T: FromStr>(&mut self, argument: Argument) -> Result<(String, T), ParseError> {
         let operation = self.operation;
-        let word = self
-            .words
-            .next()
-            .ok_or(ParseError::MissingArgument { operation, argument })?
-            .to_owned();
+        let word = self.words.next().ok_or(ParseError::MissingArgument { operation, argument })?.to_owned();
         match word.parse() {
             Ok(integer) => Ok((word, integer)),
-            Err(_) if is_integer(&word) => Err(ParseError::OutOfRange {
-                argument,
-                word: shortened(&word, WORD_LETTERS_MAX),
-            }),
-            Err(_) => Err(ParseError::NotAnInteger {
-                operation,
-                argument,
-                word: shortened(&word, WORD_LETTERS_MAX),
-            }),
+            Err(_) if is_integer(&word) => {
+                Err(ParseError::OutOfRange { argument, word: shortened(&word, WORD_LETTERS_MAX) })
+            }
+            Err(_) => Err(ParseError::NotAnInteger { operation, argument, word: shortened(&word, WORD_LETTERS_MAX) }),
         }
     }
 }
@@ -230,40 +211,22 @@ impl fmt::Display for ParseError {
         match self {
             ParseError::Empty => write!(f, "the line is empty: type one of {}", names("or")),
             ParseError::TooLong { bytes } => {
-                write!(
-                    f,
-                    "the line has {bytes} bytes; a command has at most {COMMAND_BYTES_MAX}"
-                )
+                write!(f, "the line has {bytes} bytes; a command has at most {COMMAND_BYTES_MAX}")
             }
-            ParseError::UnknownOperation {
-                word,
-                nearest: Some(nearest),
-            } => {
+            ParseError::UnknownOperation { word, nearest: Some(nearest) } => {
                 write!(f, "there is no operation {word:?}; did you mean “{}”?", nearest.usage)
             }
             ParseError::UnknownOperation { word, nearest: None } => {
                 write!(f, "there is no operation {word:?}; the operations are {}", names("and"))
             }
             ParseError::MissingArgument { operation, argument } => {
-                write!(
-                    f,
-                    "{argument} is missing: {}, for example “{}”",
-                    operation.usage, operation.example
-                )
+                write!(f, "{argument} is missing: {}, for example “{}”", operation.usage, operation.example)
             }
             ParseError::ExtraArgument { operation, word } => {
-                write!(
-                    f,
-                    "{word:?} is one word too many: {}, for example “{}”",
-                    operation.usage, operation.example
-                )
+                write!(f, "{word:?} is one word too many: {}, for example “{}”", operation.usage, operation.example)
             }
             ParseError::TooManyItems => write!(f, "one push adds at most {ITEMS_AT_ONCE_MAX} items"),
-            ParseError::NotAnInteger {
-                operation,
-                argument,
-                word,
-            } => {
+            ParseError::NotAnInteger { operation, argument, word } => {
                 write!(
                     f,
                     "{argument} must be a whole number, not {word:?}: {}, for example “{}”",

@@ -165,14 +165,7 @@ impl Sessions {
         let id = first_with(&self.by_nonce, nonce).unwrap_or(SessionId { index, nonce });
         let known = self.open.get(&id).map(|open| open.session);
         let (last, key) = known.map_or((None, None), |known| (known.last, known.key));
-        (
-            id,
-            Session {
-                last_used: index,
-                last,
-                key,
-            },
-        )
+        (id, Session { last_used: index, last, key })
     }
 
     /// Handles a write at this log index, and returns its answer. Calls `apply` only if the write is new.
@@ -230,12 +223,7 @@ impl Sessions {
             self.by_use.insert((session.last_used, id));
         }
         self.by_nonce.insert((id.nonce, id));
-        let open = OpenSession {
-            session,
-            listed_at: session.last_used,
-            id_hash,
-            digest,
-        };
+        let open = OpenSession { session, listed_at: session.last_used, id_hash, digest };
         self.open.insert(id, open);
     }
 
@@ -309,7 +297,6 @@ impl Session {
             Some((sequence, Err(QueueError::Full))) => (sequence.0, [10, 0]),
         };
         let digest = id_hash.finish([self.last_used, sequence, answer[0], answer[1]]);
-        self.key
-            .map_or(digest, |key| hash_words([digest, key.key, key.opened_ms]))
+        self.key.map_or(digest, |key| hash_words([digest, key.key, key.opened_ms]))
     }
 }

@@ -111,11 +111,9 @@ impl fmt::Display for Command {
             Command::RaiseQueueLimit => write!(f, "allow {QUEUES_MAX} queues"),
             Command::NameHistory { .. } => f.write_str("name the history"),
             Command::AdmitDisk { member } => write!(f, "admit a new disk of Node {member}"),
-            Command::Write {
-                session,
-                sequence,
-                write,
-            } => write!(f, "{} (session {session}, write {sequence})", write.short()),
+            Command::Write { session, sequence, write } => {
+                write!(f, "{} (session {session}, write {sequence})", write.short())
+            }
         }
     }
 }
@@ -143,28 +141,16 @@ mod tests {
     #[test]
     fn outputs() {
         let answered = |answer| Output::Answered(answer).to_string();
-        assert_eq!(
-            Output::SessionOpened(SessionId { index: 9, nonce: 0xabc }).to_string(),
-            "session 9-0abc"
-        );
+        assert_eq!(Output::SessionOpened(SessionId { index: 9, nonce: 0xabc }).to_string(), "session 9-0abc");
         assert_eq!(Output::SessionExpired.to_string(), "the session has expired");
-        assert_eq!(
-            Output::OutOfSequence { next: Sequence(3) }.to_string(),
-            "out of sequence: the next write is 3"
-        );
+        assert_eq!(Output::OutOfSequence { next: Sequence(3) }.to_string(), "out of sequence: the next write is 3");
         assert_eq!(answered(Ok(Answer::Qid(QueueId(3)))), "queue 3");
         assert_eq!(answered(Ok(Answer::Pushed)), "ok");
         assert_eq!(answered(Ok(Answer::Item(-42))), "-42");
         assert_eq!(answered(Ok(Answer::Size(1))), "1 item");
         assert_eq!(answered(Ok(Answer::Size(0))), "0 items");
-        assert_eq!(
-            answered(Err(QueueError::LabelTaken { qid: QueueId(3) })),
-            "the label is taken by queue 3"
-        );
-        assert_eq!(
-            answered(Err(QueueError::LabelOutOfRange)),
-            "labels go from 0 to 4294967295"
-        );
+        assert_eq!(answered(Err(QueueError::LabelTaken { qid: QueueId(3) })), "the label is taken by queue 3");
+        assert_eq!(answered(Err(QueueError::LabelOutOfRange)), "labels go from 0 to 4294967295");
         assert_eq!(answered(Err(QueueError::NoSuchLabel)), "no queue has this label");
         assert_eq!(answered(Err(QueueError::NoSuchQueue)), "no queue has this id");
         assert_eq!(answered(Err(QueueError::Empty)), "the queue is empty");
@@ -182,22 +168,9 @@ mod tests {
     /// Checks the text of each command in a log.
     #[test]
     fn commands() {
-        assert_eq!(
-            Command::OpenSession { nonce: 12 }.to_string(),
-            "open session (nonce 12)"
-        );
-        let write = Write::Push {
-            qid: QueueId(1),
-            item: 42,
-        };
-        let command = Command::Write {
-            session: SessionId {
-                index: 7,
-                nonce: 0x5_0001,
-            },
-            sequence: Sequence(3),
-            write,
-        };
+        assert_eq!(Command::OpenSession { nonce: 12 }.to_string(), "open session (nonce 12)");
+        let write = Write::Push { qid: QueueId(1), item: 42 };
+        let command = Command::Write { session: SessionId { index: 7, nonce: 0x5_0001 }, sequence: Sequence(3), write };
         assert_eq!(command.to_string(), "push 1 42 (session 7-0001, write 3)");
         let push = |count| format!("push 1{}", " 5".repeat(count)).parse::<Operation>().unwrap();
         assert_eq!(push(4).short(), "push 1 5 5 5 5");

@@ -91,10 +91,7 @@ impl Link {
 
     /// Makes the fates of all further messages follow from another seed. Messages in flight keep theirs.
     pub fn reseed(&mut self, seed: u64) {
-        *self = Link {
-            latest_arrival_us: self.latest_arrival_us,
-            ..Link::new(self.settings, seed)
-        };
+        *self = Link { latest_arrival_us: self.latest_arrival_us, ..Link::new(self.settings, seed) };
     }
 
     /// Decides the fate of a message that is sent at `now_us`.
@@ -144,31 +141,16 @@ impl Link {
 
     #[inline]
     fn arrival(&self, now_us: u64, jitter: u64) -> u64 {
-        let LinkSettings {
-            delay_us,
-            jitter_us,
-            reorder,
-            ..
-        } = self.settings;
+        let LinkSettings { delay_us, jitter_us, reorder, .. } = self.settings;
         let at_us = now_us.saturating_add(delay_us).saturating_add(scale(jitter, jitter_us));
-        if reorder {
-            at_us
-        } else {
-            at_us.max(self.latest_arrival_us)
-        }
+        if reorder { at_us } else { at_us.max(self.latest_arrival_us) }
     }
 }
 
 impl LinkSettings {
     /// A link that delivers every message at once.
-    pub const PERFECT: LinkSettings = LinkSettings {
-        delay_us: 0,
-        jitter_us: 0,
-        loss: 0.0,
-        duplicate: 0.0,
-        reorder: false,
-        cut: false,
-    };
+    pub const PERFECT: LinkSettings =
+        LinkSettings { delay_us: 0, jitter_us: 0, loss: 0.0, duplicate: 0.0, reorder: false, cut: false };
 
     /// Returns the nearest valid settings: chances from 0 to 1, or 0 instead of NaN, and times up to [`DELAY_US_MAX`].
     pub fn clamped(self) -> LinkSettings {
@@ -218,33 +200,17 @@ impl Clone for Link {
 
 impl From<SerializedLink> for Link {
     fn from(written: SerializedLink) -> Link {
-        let SerializedLink {
-            settings,
-            seed,
-            sent,
-            drawn,
-            latest_arrival_us,
-        } = written;
+        let SerializedLink { settings, seed, sent, drawn, latest_arrival_us } = written;
         let mut random = ChaCha8Rng::from_seed(seed);
         random.set_word_pos(u128::from(drawn) * WORDS_PER_MESSAGE);
-        Link {
-            settings,
-            random,
-            sent,
-            drawn,
-            latest_arrival_us,
-        }
+        Link { settings, random, sent, drawn, latest_arrival_us }
     }
 }
 
 impl Default for LinkSettings {
     /// Returns the settings of a good network: 8 to 12 ms, and no losses.
     fn default() -> LinkSettings {
-        LinkSettings {
-            delay_us: 8_000,
-            jitter_us: 4_000,
-            ..LinkSettings::PERFECT
-        }
+        LinkSettings { delay_us: 8_000, jitter_us: 4_000, ..LinkSettings::PERFECT }
     }
 }
 

@@ -2,14 +2,8 @@ use proptest::prelude::*;
 
 use super::*;
 
-const LOSSY: LinkSettings = LinkSettings {
-    delay_us: 1_000,
-    jitter_us: 500,
-    loss: 0.25,
-    duplicate: 0.1,
-    reorder: false,
-    cut: false,
-};
+const LOSSY: LinkSettings =
+    LinkSettings { delay_us: 1_000, jitter_us: 500, loss: 0.25, duplicate: 0.1, reorder: false, cut: false };
 
 fn fates(settings: LinkSettings, seed: u64, count: u64, gap_us: u64) -> Vec<Fate> {
     let mut link = Link::new(settings, seed);
@@ -23,22 +17,10 @@ fn fraction(fates: &[Fate], condition: impl Fn(&Fate) -> bool) -> f64 {
 
 #[test]
 fn a_cut_link_loses_all_messages_and_a_repaired_one_none() {
-    let mut link = Link::new(
-        LinkSettings {
-            cut: true,
-            ..LinkSettings::PERFECT
-        },
-        1,
-    );
+    let mut link = Link::new(LinkSettings { cut: true, ..LinkSettings::PERFECT }, 1);
     assert_eq!(link.send(5), Fate::Cut);
     link.set(LinkSettings::PERFECT);
-    assert_eq!(
-        link.send(6),
-        Fate::Arrives {
-            at_us: 6,
-            again_at_us: None
-        }
-    );
+    assert_eq!(link.send(6), Fate::Arrives { at_us: 6, again_at_us: None });
 }
 
 #[test]
@@ -46,15 +28,7 @@ fn losses_and_duplicates_are_as_frequent_as_set() {
     for seed in 0..5 {
         let fates = fates(LOSSY, seed, 20_000, 10_000);
         let lost = fraction(&fates, |fate| *fate == Fate::Lost);
-        let twice = fraction(&fates, |fate| {
-            matches!(
-                fate,
-                Fate::Arrives {
-                    again_at_us: Some(_),
-                    ..
-                }
-            )
-        });
+        let twice = fraction(&fates, |fate| matches!(fate, Fate::Arrives { again_at_us: Some(_), .. }));
         assert!((lost - 0.25).abs() < 0.015, "lost {lost}");
         assert!((twice - 0.75 * 0.1).abs() < 0.01, "twice {twice}");
     }
@@ -62,16 +36,10 @@ fn losses_and_duplicates_are_as_frequent_as_set() {
 
 #[test]
 fn jitter_is_uniform_and_reaches_both_ends() {
-    let settings = LinkSettings {
-        jitter_us: 9,
-        delay_us: 100,
-        ..LinkSettings::PERFECT
-    };
+    let settings = LinkSettings { jitter_us: 9, delay_us: 100, ..LinkSettings::PERFECT };
     let mut counts = [0u32; 10];
     for (number, fate) in fates(settings, 7, 50_000, 1_000).into_iter().enumerate() {
-        let Fate::Arrives { at_us, .. } = fate else {
-            panic!("nothing is lost here")
-        };
+        let Fate::Arrives { at_us, .. } = fate else { panic!("nothing is lost here") };
         counts[(at_us - 100 - number as u64 * 1_000) as usize] += 1;
     }
     assert!(counts.iter().all(|count| (4_700..5_300).contains(count)), "{counts:?}");
@@ -79,57 +47,16 @@ fn jitter_is_uniform_and_reaches_both_ends() {
 
 #[test]
 fn a_chance_of_0_never_happens_and_one_of_1_always() {
-    let never = fates(
-        LinkSettings {
-            loss: 0.0,
-            duplicate: 0.0,
-            ..LOSSY
-        },
-        3,
-        5_000,
-        1,
-    );
-    assert!(
-        never
-            .iter()
-            .all(|fate| matches!(fate, Fate::Arrives { again_at_us: None, .. }))
-    );
-    let always = fates(
-        LinkSettings {
-            loss: 0.0,
-            duplicate: 1.0,
-            ..LOSSY
-        },
-        3,
-        5_000,
-        1,
-    );
-    assert!(always.iter().all(|fate| matches!(
-        fate,
-        Fate::Arrives {
-            again_at_us: Some(_),
-            ..
-        }
-    )));
-    assert!(
-        fates(LinkSettings { loss: 1.0, ..LOSSY }, 3, 5_000, 1)
-            .iter()
-            .all(|fate| *fate == Fate::Lost)
-    );
+    let never = fates(LinkSettings { loss: 0.0, duplicate: 0.0, ..LOSSY }, 3, 5_000, 1);
+    assert!(never.iter().all(|fate| matches!(fate, Fate::Arrives { again_at_us: None, .. })));
+    let always = fates(LinkSettings { loss: 0.0, duplicate: 1.0, ..LOSSY }, 3, 5_000, 1);
+    assert!(always.iter().all(|fate| matches!(fate, Fate::Arrives { again_at_us: Some(_), .. })));
+    assert!(fates(LinkSettings { loss: 1.0, ..LOSSY }, 3, 5_000, 1).iter().all(|fate| *fate == Fate::Lost));
 }
 
 #[test]
 fn a_reordering_link_reorders() {
-    let fates = fates(
-        LinkSettings {
-            reorder: true,
-            loss: 0.0,
-            ..LOSSY
-        },
-        11,
-        1_000,
-        10,
-    );
+    let fates = fates(LinkSettings { reorder: true, loss: 0.0, ..LOSSY }, 11, 1_000, 10);
     let arrivals: Vec<u64> = fates
         .iter()
         .map(|fate| match fate {
@@ -152,46 +79,17 @@ fn invalid_settings_become_the_nearest_valid_ones() {
     let settings = Link::new(odd, 0).settings();
     assert_eq!((settings.delay_us, settings.jitter_us), (DELAY_US_MAX, DELAY_US_MAX));
     assert_eq!((settings.loss, settings.duplicate), (0.0, 1.0));
-    let negative = LinkSettings {
-        loss: -1.0,
-        duplicate: f64::NEG_INFINITY,
-        ..odd
-    }
-    .clamped();
+    let negative = LinkSettings { loss: -1.0, duplicate: f64::NEG_INFINITY, ..odd }.clamped();
     assert_eq!((negative.loss, negative.duplicate), (0.0, 0.0));
 }
 
 #[test]
 fn a_shorter_delay_does_not_let_later_messages_overtake() {
-    let mut link = Link::new(
-        LinkSettings {
-            delay_us: 1_000,
-            ..LinkSettings::PERFECT
-        },
-        0,
-    );
-    assert_eq!(
-        link.send(0),
-        Fate::Arrives {
-            at_us: 1_000,
-            again_at_us: None
-        }
-    );
+    let mut link = Link::new(LinkSettings { delay_us: 1_000, ..LinkSettings::PERFECT }, 0);
+    assert_eq!(link.send(0), Fate::Arrives { at_us: 1_000, again_at_us: None });
     link.set(LinkSettings::PERFECT);
-    assert_eq!(
-        link.send(10),
-        Fate::Arrives {
-            at_us: 1_000,
-            again_at_us: None
-        }
-    );
-    assert_eq!(
-        link.send(2_000),
-        Fate::Arrives {
-            at_us: 2_000,
-            again_at_us: None
-        }
-    );
+    assert_eq!(link.send(10), Fate::Arrives { at_us: 1_000, again_at_us: None });
+    assert_eq!(link.send(2_000), Fate::Arrives { at_us: 2_000, again_at_us: None });
 }
 
 fn settings() -> impl Strategy<Value = LinkSettings> {

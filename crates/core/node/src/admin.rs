@@ -69,11 +69,7 @@ impl Admin {
 
     /// Returns when to call [`Admin::poll`] next. The instant can be in the past.
     pub fn deadline(&self) -> Instant {
-        if self.waiting.is_empty() {
-            Instant::NEVER
-        } else {
-            self.next_at
-        }
+        if self.waiting.is_empty() { Instant::NEVER } else { self.next_at }
     }
 
     /// Returns the request that is due, with its receiver: one of `nodes`, which are in ascending order.
@@ -84,11 +80,7 @@ impl Admin {
         }
         self.next_at = now + BUSY_PAUSE_MIN;
         let in_turn = nodes.iter().find(|node| **node > self.asked.0).or(nodes.first());
-        let to = self
-            .leader
-            .take()
-            .filter(|leader| nodes.contains(leader))
-            .or(in_turn.copied())?;
+        let to = self.leader.take().filter(|leader| nodes.contains(leader)).or(in_turn.copied())?;
         self.asked = (to, client::id_after(self.asked.1));
         (self.is_open, self.next_at) = (true, now + self.timeout);
         Some((to, self.asked.1, Request::Admin(Box::new(request.clone()))))

@@ -18,10 +18,7 @@ pub struct Batch<M> {
 impl<M> Batch<M> {
     /// Creates a batch of one message.
     pub fn of(sent_at: Instant, message: M) -> Batch<M> {
-        Batch {
-            sent_at,
-            messages: vec![message],
-        }
+        Batch { sent_at, messages: vec![message] }
     }
 }
 

@@ -29,15 +29,9 @@ pub fn take_within<'de, T: Deserialize<'de>>(
     bytes: &'de [u8],
     memory_bytes_max: usize,
 ) -> Result<(T, &'de [u8]), BoundedDecodeError> {
-    let meter = Meter {
-        left: Cell::new(memory_bytes_max),
-        spent: Cell::new(false),
-    };
+    let meter = Meter { left: Cell::new(memory_bytes_max), spent: Cell::new(false) };
     let mut deserializer = postcard::Deserializer::from_bytes(bytes);
-    let metered = Bounded {
-        inner: &mut deserializer,
-        meter: &meter,
-    };
+    let metered = Bounded { inner: &mut deserializer, meter: &meter };
     let why = |_| match meter.spent.get() {
         true => BoundedDecodeError::Spent,
         false => BoundedDecodeError::Malformed,
@@ -188,19 +182,11 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for MeteredVisitor<'_, V> {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, inner: A) -> Result<V::Value, A::Error> {
-        self.inner.visit_seq(Elements {
-            inner,
-            meter: self.meter,
-            counts: self.counts,
-        })
+        self.inner.visit_seq(Elements { inner, meter: self.meter, counts: self.counts })
     }
 
     fn visit_map<A: MapAccess<'de>>(self, inner: A) -> Result<V::Value, A::Error> {
-        self.inner.visit_map(Elements {
-            inner,
-            meter: self.meter,
-            counts: self.counts,
-        })
+        self.inner.visit_map(Elements { inner, meter: self.meter, counts: self.counts })
     }
 
     fn visit_enum<A: EnumAccess<'de>>(self, inner: A) -> Result<V::Value, A::Error> {
@@ -301,8 +287,7 @@ impl<'de, A: VariantAccess<'de>> VariantAccess<'de> for Bounded<'_, A> {
         visitor: V,
     ) -> Result<V::Value, A::Error> {
         let (inner, meter, counts) = (visitor, self.meter, false);
-        self.inner
-            .struct_variant(fields, MeteredVisitor { inner, meter, counts })
+        self.inner.struct_variant(fields, MeteredVisitor { inner, meter, counts })
     }
 }
 
@@ -318,10 +303,7 @@ mod tests {
         let mut bytes = postcard::to_vec(&notes).unwrap();
         bytes.push(7);
         assert_eq!(take_within::<Notes>(&bytes, 100_000), Ok((notes, &[7][..])));
-        assert_eq!(
-            take_within::<Notes>(&bytes[..50], 100_000).err(),
-            Some(BoundedDecodeError::Malformed)
-        );
+        assert_eq!(take_within::<Notes>(&bytes[..50], 100_000).err(), Some(BoundedDecodeError::Malformed));
     }
 
     /// An empty note takes two bytes of input, an empty value none. Neither the input nor the claimed length counts.
@@ -329,15 +311,9 @@ mod tests {
     fn many_small_values_are_refused_before_they_take_much_memory() {
         let notes: Notes = vec![(0, String::new()); 1_000];
         let bytes = postcard::to_vec(&notes).unwrap();
-        assert_eq!(
-            take_within::<Notes>(&bytes, 31_000).err(),
-            Some(BoundedDecodeError::Spent)
-        );
+        assert_eq!(take_within::<Notes>(&bytes, 31_000).err(), Some(BoundedDecodeError::Spent));
         assert!(take_within::<Notes>(&bytes, 33_000).is_ok());
         let nothing = postcard::to_vec(&u64::MAX).unwrap();
-        assert_eq!(
-            take_within::<Vec<()>>(&nothing, 1_000).err(),
-            Some(BoundedDecodeError::Spent)
-        );
+        assert_eq!(take_within::<Vec<()>>(&nothing, 1_000).err(), Some(BoundedDecodeError::Spent));
     }
 }

@@ -131,12 +131,7 @@ struct Work {
 #[derive(Clone, Copy, Debug)]
 enum Phase {
     /// The reply to a request.
-    Asking {
-        node: NodeId,
-        request: RequestId,
-        opens_session: bool,
-        until: Instant,
-    },
+    Asking { node: NodeId, request: RequestId, opens_session: bool, until: Instant },
     /// The end of a pause. If `until` is [`Instant::NEVER`], all nodes are down and the client waits for one to start.
     Pausing { until: Instant },
 }
@@ -169,10 +164,7 @@ impl Client {
     /// [`ftqueue::KEY_LIFETIME_MS`]. They share one session, so all of them get the first answer, also if it is a
     /// refusal.
     pub fn once(number: u16, seed: u64, members: Vec<NodeId>, key: WriteKey) -> Client {
-        Client {
-            key: Some(key),
-            ..Client::new(number, seed, members)
-        }
+        Client { key: Some(key), ..Client::new(number, seed, members) }
     }
 
     /// Gives an idle client the session of another one, with the number of its next write, or takes its session away.
@@ -206,13 +198,7 @@ impl Client {
 
     /// Processes a reply. Ignores it unless it answers the open request.
     pub fn receive(&mut self, now: Instant, from: NodeId, request: RequestId, reply: Reply) {
-        let Some(Phase::Asking {
-            node,
-            request: awaited,
-            opens_session,
-            ..
-        }) = self.phase()
-        else {
+        let Some(Phase::Asking { node, request: awaited, opens_session, .. }) = self.phase() else {
             return;
         };
         if (node, awaited) != (from, request) {
@@ -367,9 +353,7 @@ impl Client {
     /// Notes that the open request can still be applied, although the client no longer waits for its reply. Matters for writes only.
     fn request_may_be_applied(&mut self) {
         if let Some(work) = &mut self.work
-            && let Phase::Asking {
-                opens_session: false, ..
-            } = work.phase
+            && let Phase::Asking { opens_session: false, .. } = work.phase
             && let Operation::Write(_) = work.operation
         {
             work.may_be_applied = true;
@@ -384,11 +368,7 @@ impl Client {
 
     /// Sends the request to the leader if it is known, otherwise to the next node in turn. If all nodes are down, waits for one.
     fn ask_next_node(&mut self, now: Instant) {
-        match self
-            .leader
-            .filter(|leader| !self.down.contains(leader))
-            .or_else(|| self.next_in_turn())
-        {
+        match self.leader.filter(|leader| !self.down.contains(leader)).or_else(|| self.next_in_turn()) {
             Some(node) => self.ask(now, node),
             None => self.pause(Instant::NEVER),
         }
@@ -406,17 +386,11 @@ impl Client {
         let Some(work) = &mut self.work else { return };
         let body = match (&work.operation, self.session) {
             (Operation::Read(read), _) => Request::Read(*read),
-            (Operation::Write(write), Some((session, sequence))) => Request::Write {
-                session,
-                sequence,
-                write: write.clone(),
-            },
+            (Operation::Write(write), Some((session, sequence))) => {
+                Request::Write { session, sequence, write: write.clone() }
+            }
             (Operation::Write(_), None) => match self.key {
-                Some(WriteKey { key, name, .. }) => Request::OpenKeyedSession {
-                    nonce: name,
-                    key,
-                    elapsed_ms: 0,
-                },
+                Some(WriteKey { key, name, .. }) => Request::OpenKeyedSession { nonce: name, key, elapsed_ms: 0 },
                 None => Request::OpenSession { nonce },
             },
         };
@@ -430,12 +404,7 @@ impl Client {
             }
         }
         let request = self.next_request;
-        work.phase = Phase::Asking {
-            node,
-            request,
-            opens_session,
-            until: now + work.answer_timeout,
-        };
+        work.phase = Phase::Asking { node, request, opens_session, until: now + work.answer_timeout };
         self.next_request = id_after(request);
         self.last_asked = Some(node);
         self.requests.push((node, request, body));
@@ -500,22 +469,8 @@ impl Client {
     }
 
     fn finish(&mut self, now: Instant, result: Result<Answer, Failure>) {
-        if let Some(Work {
-            operation,
-            invoked,
-            tries,
-            leaders,
-            ..
-        }) = self.work.take()
-        {
-            self.result = Some(OperationResult {
-                operation,
-                result,
-                tries,
-                leaders,
-                invoked,
-                returned: now,
-            });
+        if let Some(Work { operation, invoked, tries, leaders, .. }) = self.work.take() {
+            self.result = Some(OperationResult { operation, result, tries, leaders, invoked, returned: now });
         }
     }
 }

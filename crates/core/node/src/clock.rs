@@ -49,20 +49,12 @@ impl Clock {
     /// Creates a clock with this setting. The first reading never counts as a jump, however old the setting is. If the setting begins in the future,
     /// time begins at the first reading.
     pub fn new(setting: ClockSetting) -> Clock {
-        Clock {
-            setting: setting.clamped(),
-            offset_us: 0.0,
-            read_at_wall_ms: None,
-            now: setting.virtual_now,
-        }
+        Clock { setting: setting.clamped(), offset_us: 0.0, read_at_wall_ms: None, now: setting.virtual_now }
     }
 
     /// Changes the setting. The effect of earlier jumps ends, because the new setting contains it.
     pub fn set(&mut self, setting: ClockSetting) {
-        *self = Clock {
-            now: self.now,
-            ..Clock::new(setting)
-        };
+        *self = Clock { now: self.now, ..Clock::new(setting) };
         self.now = self.now.max(setting.virtual_now);
     }
 
@@ -121,21 +113,13 @@ impl Clock {
             return None;
         }
         let left_ms = (deadline.0 as f64 - self.course_us(wall_ms)) / self.us_per_ms();
-        Some(if left_ms.is_nan() {
-            WAKE_MS_MAX
-        } else {
-            left_ms.clamp(0.0, WAKE_MS_MAX)
-        })
+        Some(if left_ms.is_nan() { WAKE_MS_MAX } else { left_ms.clamp(0.0, WAKE_MS_MAX) })
     }
 
     /// Returns a setting for the time from now on. A node that boots now gets it. After a jump, it brings all clocks to the same time again.
     pub fn setting(&mut self, wall_ms: f64) -> ClockSetting {
         let virtual_now = self.now(wall_ms);
-        ClockSetting {
-            wall_ms,
-            virtual_now,
-            ..self.setting
-        }
+        ClockSetting { wall_ms, virtual_now, ..self.setting }
     }
 
     /// Returns how much virtual time was lost to jumps since the setting.
@@ -169,21 +153,13 @@ impl Clock {
 impl ClockSetting {
     /// Returns a setting in which virtual time is 0 at this wall time and runs at the same speed.
     pub fn starting_at(wall_ms: f64) -> ClockSetting {
-        ClockSetting {
-            wall_ms,
-            virtual_now: Instant(0),
-            rate: 1.0,
-            until: None,
-        }
+        ClockSetting { wall_ms, virtual_now: Instant(0), rate: 1.0, until: None }
     }
 
     /// Returns the nearest valid setting, with a rate of 0 or from [`RATE_MIN`] to [`RATE_MAX`].
     pub fn clamped(self) -> ClockSetting {
         let runs = self.rate > 0.0 && self.wall_ms.is_finite();
-        ClockSetting {
-            rate: if runs { self.rate.clamp(RATE_MIN, RATE_MAX) } else { 0.0 },
-            ..self
-        }
+        ClockSetting { rate: if runs { self.rate.clamp(RATE_MIN, RATE_MAX) } else { 0.0 }, ..self }
     }
 }
 
@@ -193,22 +169,11 @@ mod tests {
 
     use super::*;
 
-    const START: ClockSetting = ClockSetting {
-        wall_ms: 5_000.0,
-        virtual_now: Instant(100),
-        rate: 1.0,
-        until: None,
-    };
+    const START: ClockSetting = ClockSetting { wall_ms: 5_000.0, virtual_now: Instant(100), rate: 1.0, until: None };
 
     #[test]
     fn time_runs_at_its_rate() {
-        for (rate, us) in [
-            (1.0, 500_000),
-            (0.5, 250_000),
-            (10.0, 5_000_000),
-            (0.001, 500),
-            (0.0, 0),
-        ] {
+        for (rate, us) in [(1.0, 500_000), (0.5, 250_000), (10.0, 5_000_000), (0.001, 500), (0.0, 0)] {
             let mut clock = Clock::new(ClockSetting { rate, ..START });
             assert_eq!(clock.now(5_500.0), Instant(100 + us), "at {rate} ×");
         }
@@ -223,10 +188,7 @@ mod tests {
     #[test]
     fn a_clock_that_is_behind_its_setting_runs_at_once() {
         for behind_ms in [1.0, 25_000.0, 1.7e12] {
-            let mut clock = Clock::new(ClockSetting {
-                wall_ms: 5_000.0 + behind_ms,
-                ..START
-            });
+            let mut clock = Clock::new(ClockSetting { wall_ms: 5_000.0 + behind_ms, ..START });
             assert_eq!(clock.now(5_000.0), Instant(100), "{behind_ms} ms behind");
             assert_eq!(clock.now(5_700.0), Instant(700_100), "{behind_ms} ms behind");
         }
@@ -237,20 +199,14 @@ mod tests {
     fn a_setting_with_an_earlier_time_does_not_hold_the_clock_up() {
         let mut clock = Clock::new(START);
         assert_eq!(clock.now(8_000.0), Instant(3_000_100));
-        clock.set(ClockSetting {
-            wall_ms: 8_000.0,
-            ..START
-        });
+        clock.set(ClockSetting { wall_ms: 8_000.0, ..START });
         assert_eq!(clock.now(8_000.0), Instant(3_000_100));
         assert_eq!(clock.now(8_010.0), Instant(3_010_100));
     }
 
     #[test]
     fn time_stops_at_the_end_of_a_step() {
-        let mut clock = Clock::new(ClockSetting {
-            until: Some(Instant(50_100)),
-            ..START
-        });
+        let mut clock = Clock::new(ClockSetting { until: Some(Instant(50_100)), ..START });
         assert_eq!(clock.now(5_049.0), Instant(49_100));
         assert_eq!(clock.wall_delay_ms(Instant(60_000), 5_049.0), Some(10.9));
         assert_eq!(clock.now(5_070.0), Instant(50_100));
@@ -326,10 +282,7 @@ mod tests {
         let mut clock = Clock::new(START);
         clock.now(5_000.0);
         clock.now(50_000.0);
-        let slow = ClockSetting {
-            rate: 0.1,
-            ..clock.setting(50_000.0)
-        };
+        let slow = ClockSetting { rate: 0.1, ..clock.setting(50_000.0) };
         clock.set(slow);
         assert_eq!(clock.lag(), Duration(0));
         assert_eq!(clock.now(50_100.0), Instant(100 + 1_000_000 + 10_000));
@@ -341,17 +294,11 @@ mod tests {
     fn a_pause_ends_where_it_began() {
         let mut clock = Clock::new(START);
         clock.now(5_100.0);
-        let paused = ClockSetting {
-            rate: 0.0,
-            ..clock.setting(5_100.0)
-        };
+        let paused = ClockSetting { rate: 0.0, ..clock.setting(5_100.0) };
         clock.set(paused);
         assert_eq!(clock.now(900_000.0), Instant(100_100));
         assert_eq!(clock.wall_delay_ms(Instant(100_101), 900_000.0), None);
-        let resumed = ClockSetting {
-            rate: 1.0,
-            ..clock.setting(900_000.0)
-        };
+        let resumed = ClockSetting { rate: 1.0, ..clock.setting(900_000.0) };
         clock.set(resumed);
         assert_eq!(clock.now(900_001.0), Instant(101_100));
     }
@@ -363,10 +310,7 @@ mod tests {
         clock.witness(6_000.0, Instant(400));
         assert_eq!(clock.now(6_000.0), Instant(400));
         assert!(clock.stands());
-        let resumed = ClockSetting {
-            rate: 1.0,
-            ..clock.setting(9_000.0)
-        };
+        let resumed = ClockSetting { rate: 1.0, ..clock.setting(9_000.0) };
         clock.set(resumed);
         assert_eq!(clock.now(9_001.0), Instant(1_400));
     }
@@ -374,19 +318,10 @@ mod tests {
     #[test]
     fn invalid_settings_stop_the_clock() {
         for setting in [
-            ClockSetting {
-                rate: f64::NAN,
-                ..START
-            },
+            ClockSetting { rate: f64::NAN, ..START },
             ClockSetting { rate: -1.0, ..START },
-            ClockSetting {
-                wall_ms: f64::NAN,
-                ..START
-            },
-            ClockSetting {
-                wall_ms: f64::INFINITY,
-                ..START
-            },
+            ClockSetting { wall_ms: f64::NAN, ..START },
+            ClockSetting { wall_ms: f64::INFINITY, ..START },
         ] {
             let mut clock = Clock::new(setting);
             assert_eq!(clock.now(9_000.0), Instant(100));

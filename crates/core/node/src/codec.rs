@@ -239,10 +239,7 @@ pub(crate) fn decode_start<T: DeserializeOwned>(
     bytes: &[u8],
 ) -> Result<(T, &[u8]), DecodeError> {
     if bytes.len() > bytes_max {
-        return Err(DecodeError::TooLong {
-            bytes: bytes.len(),
-            bytes_max,
-        });
+        return Err(DecodeError::TooLong { bytes: bytes.len(), bytes_max });
     }
     let Some((&found, body)) = bytes.split_first() else {
         return Err(DecodeError::Empty);

@@ -32,9 +32,8 @@ pub fn completions(line: &str, queues: &[(Label, QueueId)]) -> Vec<Completion> {
     if line.len() > COMMAND_BYTES_MAX {
         return Vec::new();
     }
-    let start = line
-        .rfind(char::is_whitespace)
-        .map_or(0, |at| at + line[at..].chars().next().map_or(1, char::len_utf8));
+    let start =
+        line.rfind(char::is_whitespace).map_or(0, |at| at + line[at..].chars().next().map_or(1, char::len_utf8));
     let (before, typed) = line.split_at(start);
     let mut words = before.split_whitespace();
     let candidates = match words.next() {
@@ -52,11 +51,7 @@ pub fn completions(line: &str, queues: &[(Label, QueueId)]) -> Vec<Completion> {
         .into_iter()
         .filter(|(word, _, _)| word.starts_with(&typed))
         .take(COMPLETIONS_MAX)
-        .map(|(word, space, help)| Completion {
-            line: format!("{before}{word}{space}"),
-            word,
-            help,
-        })
+        .map(|(word, space, help)| Completion { line: format!("{before}{word}{space}"), word, help })
         .collect()
 }
 
@@ -184,13 +179,7 @@ type Candidate = (String, &'static str, String);
 fn names() -> Vec<Candidate> {
     Operation::HELP
         .iter()
-        .map(|operation| {
-            (
-                operation.name.to_owned(),
-                " ",
-                format!("{}: {}", operation.usage, operation.help),
-            )
-        })
+        .map(|operation| (operation.name.to_owned(), " ", format!("{}: {}", operation.usage, operation.help)))
         .collect()
 }
 
@@ -203,23 +192,19 @@ fn arguments(
     let creates = operation.name == "create_queue";
     match argument {
         Argument::Label if creates => vec![(free_label(queues).to_string(), space, "a free label".to_owned())],
-        Argument::Label => queues
-            .iter()
-            .map(|(label, qid)| (label.to_string(), space, format!("label of queue {qid}")))
-            .collect(),
-        Argument::Qid => queues
-            .iter()
-            .map(|(label, qid)| (qid.to_string(), space, format!("queue with label {label}")))
-            .collect(),
+        Argument::Label => {
+            queues.iter().map(|(label, qid)| (label.to_string(), space, format!("label of queue {qid}"))).collect()
+        }
+        Argument::Qid => {
+            queues.iter().map(|(label, qid)| (qid.to_string(), space, format!("queue with label {label}"))).collect()
+        }
         Argument::Item => Vec::new(),
     }
 }
 
 /// Returns the smallest label from 1 that no known queue has.
 fn free_label(queues: &[(Label, QueueId)]) -> i64 {
-    (1..)
-        .find(|label| queues.iter().all(|(taken, _)| taken.0 != *label))
-        .unwrap_or(1)
+    (1..).find(|label| queues.iter().all(|(taken, _)| taken.0 != *label)).unwrap_or(1)
 }
 
 #[cfg(test)]
@@ -228,12 +213,8 @@ mod tests {
 
     use super::*;
 
-    const QUEUES: &[(Label, QueueId)] = &[
-        (Label(1), QueueId(1)),
-        (Label(7), QueueId(2)),
-        (Label(70), QueueId(3)),
-        (Label(2), QueueId(12)),
-    ];
+    const QUEUES: &[(Label, QueueId)] =
+        &[(Label(1), QueueId(1)), (Label(7), QueueId(2)), (Label(70), QueueId(3)), (Label(2), QueueId(12))];
 
     proptest! {
         #[test]
@@ -256,10 +237,7 @@ mod tests {
     }
 
     fn words(line: &str) -> Vec<String> {
-        completions(line, QUEUES)
-            .into_iter()
-            .map(|completion| completion.word)
-            .collect()
+        completions(line, QUEUES).into_iter().map(|completion| completion.word).collect()
     }
 
     fn tab(line: &str) -> Option<String> {
@@ -276,11 +254,7 @@ mod tests {
             }
             // These can only be spaces between words.
             let line = "push_1_42 7".replace('_', &space.to_string());
-            assert_eq!(
-                parse(&line),
-                "push 1 42 7".parse().map_err(|_| String::new()),
-                "{line:?}"
-            );
+            assert_eq!(parse(&line), "push 1 42 7".parse().map_err(|_| String::new()), "{line:?}");
         }
         assert!(parse("push 1 1 000").is_ok(), "ordinary spaces separate items");
     }
@@ -340,20 +314,14 @@ mod tests {
     #[test]
     fn the_operation_of_a_line_is_known_once_its_name_is_complete() {
         assert_eq!(operation("pus"), None);
-        assert_eq!(
-            operation(" Push 1").map(|operation| operation.usage),
-            Some("push QID ITEM…")
-        );
+        assert_eq!(operation(" Push 1").map(|operation| operation.usage), Some("push QID ITEM…"));
     }
 
     #[test]
     fn a_comment_is_no_part_of_an_operation() {
-        for (line, operation) in [
-            (" push 1 5\r", "push 1 5"),
-            ("pop 1 # the oldest", "pop 1"),
-            ("# a title", ""),
-            (" \t", ""),
-        ] {
+        for (line, operation) in
+            [(" push 1 5\r", "push 1 5"), ("pop 1 # the oldest", "pop 1"), ("# a title", ""), (" \t", "")]
+        {
             assert_eq!(without_comment(line), operation, "{line:?}");
         }
     }
@@ -362,9 +330,7 @@ mod tests {
     fn a_draft_is_stored_while_earlier_lines_are_shown() {
         let mut history = History::default();
         assert_eq!(history.up("draft"), None);
-        ["push 1 1", "pop 1", "pop 1", "  ", "top 1"]
-            .into_iter()
-            .for_each(|line| history.enter(line));
+        ["push 1 1", "pop 1", "pop 1", "  ", "top 1"].into_iter().for_each(|line| history.enter(line));
         assert_eq!(history.lines().collect::<Vec<_>>(), ["push 1 1", "pop 1", "top 1"]);
         assert_eq!(history.down(), None);
         assert_eq!(history.up("my draft"), Some("top 1"));
@@ -386,10 +352,7 @@ mod tests {
         let history = History::restore((0..HISTORY_LINES_MAX + 5).map(|item| format!("push 1 {item}")));
         assert_eq!(history.lines().len(), HISTORY_LINES_MAX);
         assert_eq!(history.lines().next(), Some("push 1 5"));
-        assert_eq!(
-            History::restore(["x".repeat(HISTORY_LINE_BYTES_MAX + 1)]),
-            History::default()
-        );
+        assert_eq!(History::restore(["x".repeat(HISTORY_LINE_BYTES_MAX + 1)]), History::default());
     }
 
     proptest! {

@@ -346,10 +346,7 @@ impl<F: RawFile> Disk<F> {
 
     /// Starts a flush, for a host whose flushes take time. Bytes that are written later do not belong to it.
     pub fn begin_flush(&self) -> Flushing {
-        Flushing {
-            file: self.current,
-            end: self.ends[self.current],
-        }
+        Flushing { file: self.current, end: self.ends[self.current] }
     }
 
     /// Finishes a flush. See [`Disk::flush`] for the result.
@@ -427,9 +424,7 @@ impl<F: RawFile> Disk<F> {
     fn write(&mut self, mut at: u64, mut rest: &[u8]) -> Result<(), DiskError> {
         let mut empty_writes = 0;
         while !rest.is_empty() {
-            let returned = self.files[self.current]
-                .write_at(at, rest)
-                .map_err(refused("write to the log"))?;
+            let returned = self.files[self.current].write_at(at, rest).map_err(refused("write to the log"))?;
             let written = self.count("write to the log", returned, rest.len())?;
             empty_writes = if written == 0 { empty_writes + 1 } else { 0 };
             if empty_writes == EMPTY_WRITES_MAX {
@@ -451,9 +446,7 @@ impl<F: RawFile> Disk<F> {
         while read < all.len() {
             let rest = &mut all[read..];
             let bytes_max = rest.len();
-            let returned = self.files[file]
-                .read_at(read as u64, rest)
-                .map_err(refused("read the log"))?;
+            let returned = self.files[file].read_at(read as u64, rest).map_err(refused("read the log"))?;
             match self.count("read the log", returned, bytes_max)? {
                 0 => return Err(DiskError::NothingRead { at: read as u64 }),
                 count => read += count,
@@ -472,11 +465,7 @@ impl<F: RawFile> Disk<F> {
         let what = "find the size of the log";
         let returned = self.files[file].size().map_err(refused(what))?;
         // Above this, a floating-point number is not exact.
-        plausible(returned, 1 << 53).ok_or(DiskError::Implausible {
-            what,
-            bytes_max: 1 << 53,
-            returned,
-        })
+        plausible(returned, 1 << 53).ok_or(DiskError::Implausible { what, bytes_max: 1 << 53, returned })
     }
 
     /// Checks the length of a file. A shorter file has lost data, and a longer one is not the file that was written.
@@ -485,11 +474,7 @@ impl<F: RawFile> Disk<F> {
             return Ok(());
         }
         let (found, expected) = (self.size(file)?, self.ends[file]);
-        if found == expected {
-            Ok(())
-        } else {
-            Err(DiskError::WrongSize { found, expected })
-        }
+        if found == expected { Ok(()) } else { Err(DiskError::WrongSize { found, expected }) }
     }
 
     /// Returns the count of the platform if it is possible.
@@ -499,11 +484,7 @@ impl<F: RawFile> Disk<F> {
         }
         match plausible(returned, bytes_max as u64) {
             Some(count) => Ok(count as usize),
-            None => Err(DiskError::Implausible {
-                what,
-                bytes_max: bytes_max as u64,
-                returned,
-            }),
+            None => Err(DiskError::Implausible { what, bytes_max: bytes_max as u64, returned }),
         }
     }
 }
@@ -511,9 +492,7 @@ impl<F: RawFile> Disk<F> {
 /// Returns a count if it is an integer from 0 to `bytes_max`.
 fn plausible(returned: f64, bytes_max: u64) -> Option<u64> {
     let count = returned as i64;
-    u64::try_from(count)
-        .ok()
-        .filter(|bytes| count as f64 == returned && *bytes <= bytes_max)
+    u64::try_from(count).ok().filter(|bytes| count as f64 == returned && *bytes <= bytes_max)
 }
 
 /// Returns a function that turns a refusal of this operation into an error. `what` is an infinitive.
@@ -530,11 +509,7 @@ impl DiskError {
         match self {
             DiskError::Refused { what, why } => format!("{platform} refused to {what}: {why}"),
             DiskError::NoRoom { why } => format!("{platform} has no space for the log: {why}"),
-            DiskError::Implausible {
-                what,
-                bytes_max,
-                returned,
-            } => {
+            DiskError::Implausible { what, bytes_max, returned } => {
                 let returned = crate::text::decimal(*returned);
                 format!(
                     "{platform} was asked to {what} and returned an impossible number of bytes: {returned} of at most {bytes_max}; \

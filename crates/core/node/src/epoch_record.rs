@@ -72,10 +72,7 @@ impl EpochRecord {
         let mut copy = [0; COPY_BYTES];
         copy[..8].copy_from_slice(MAGIC);
         let previous = self.previous.map_or(NONE, |epoch| epoch.0);
-        for (position, word) in [self.number, self.present.0, previous, self.last.0]
-            .into_iter()
-            .enumerate()
-        {
+        for (position, word) in [self.number, self.present.0, previous, self.last.0].into_iter().enumerate() {
             copy[8 + 8 * position..16 + 8 * position].copy_from_slice(&word.to_le_bytes());
         }
         let sum = crc32fast::hash(&copy[..COPY_BYTES - 4]);
@@ -106,34 +103,20 @@ impl EpochRecord {
     #[must_use]
     pub fn after_rollback(self) -> EpochRecord {
         let last = Epoch(self.last.0 + 1);
-        EpochRecord {
-            number: self.number + 1,
-            present: last,
-            previous: Some(self.present),
-            last,
-        }
+        EpochRecord { number: self.number + 1, present: last, previous: Some(self.present), last }
     }
 
     /// Returns the record after the last rollback was undone: the epoch before it is in force again. Returns `None` if the rollback can
     /// no longer be undone.
     #[must_use]
     pub fn after_undo(self) -> Option<EpochRecord> {
-        Some(EpochRecord {
-            number: self.number + 1,
-            present: self.previous?,
-            previous: None,
-            last: self.last,
-        })
+        Some(EpochRecord { number: self.number + 1, present: self.previous?, previous: None, last: self.last })
     }
 
     /// Returns the record with the last rollback made final: it can no longer be undone.
     #[must_use]
     pub fn without_undo(self) -> EpochRecord {
-        EpochRecord {
-            number: self.number + 1,
-            previous: None,
-            ..self
-        }
+        EpochRecord { number: self.number + 1, previous: None, ..self }
     }
 
     /// Reports whether the files of this epoch must be retained.
@@ -177,11 +160,7 @@ mod tests {
         let first = EpochRecord::default();
         let back = first.after_rollback();
         let again = back.after_undo().unwrap().after_rollback();
-        assert_eq!(
-            (again.present, again.last),
-            (Epoch(2), Epoch(2)),
-            "a number is used once"
-        );
+        assert_eq!((again.present, again.last), (Epoch(2), Epoch(2)), "a number is used once");
         assert_eq!(again.previous, Some(Epoch(0)));
         assert!(back.without_undo().after_undo().is_none());
         for record in [first, back, again, again.without_undo()] {
@@ -203,29 +182,19 @@ mod tests {
     /// Wherever a write stops, the old epoch or the new one is in force; the new one only if its first copy is complete.
     #[test]
     fn an_interrupted_write_leaves_the_old_epoch_or_the_new_one() {
-        let (old, new) = (
-            EpochRecord::default().after_rollback(),
-            EpochRecord::default().after_rollback().after_rollback(),
-        );
+        let (old, new) =
+            (EpochRecord::default().after_rollback(), EpochRecord::default().after_rollback().after_rollback());
         let copy = new.encode();
         let differs = (0..COPY_BYTES).rev().find(|at| copy[*at] != old.encode()[*at]).unwrap();
         for written in 0..=COPY_BYTES {
             let mut first = file(old);
             put(&mut first, COPIES_AT[0], &copy[..written]);
             let in_force = if written > differs { new } else { old };
-            assert_eq!(
-                EpochRecord::read(&first),
-                Ok(Some(in_force)),
-                "{written} bytes of the first copy"
-            );
+            assert_eq!(EpochRecord::read(&first), Ok(Some(in_force)), "{written} bytes of the first copy");
             let mut second = file(old);
             put(&mut second, COPIES_AT[0], &copy);
             put(&mut second, COPIES_AT[1], &copy[..written]);
-            assert_eq!(
-                EpochRecord::read(&second),
-                Ok(Some(new)),
-                "{written} bytes of the second copy"
-            );
+            assert_eq!(EpochRecord::read(&second), Ok(Some(new)), "{written} bytes of the second copy");
         }
     }
 

@@ -74,9 +74,7 @@ pub fn check_stopped(running: &[Running], epoch: Option<u64>, is_trial: bool) ->
     if nodes.is_empty() {
         Ok(None)
     } else if is_trial {
-        Ok(Some(format!(
-            "{nodes}, in another history. If you start the new one beside it, both can serve clients"
-        )))
+        Ok(Some(format!("{nodes}, in another history. If you start the new one beside it, both can serve clients")))
     } else if epoch.is_some() {
         Err(format!(
             "{nodes}, in another history, and could go on serving clients. Stop every node that is not restored yet"
@@ -87,9 +85,7 @@ pub fn check_stopped(running: &[Running], epoch: Option<u64>, is_trial: bool) ->
              first if you want to replace the data of the whole cluster"
         ))
     } else {
-        Err(format!(
-            "{nodes}. Stop all nodes first, and copy their folders only then"
-        ))
+        Err(format!("{nodes}. Stop all nodes first, and copy their folders only then"))
     }
 }
 
@@ -134,19 +130,14 @@ pub enum Doubt {
 impl<'a> StoredCopy<'a> {
     /// Returns the data of a node that has just booted.
     pub fn of(view: &View<'a, Replica>) -> StoredCopy<'a> {
-        StoredCopy {
-            node: view.id,
-            hard_state: view.durable_hard_state,
-            snapshot: view.snapshot,
-            log: view.log,
-        }
+        StoredCopy { node: view.id, hard_state: view.durable_hard_state, snapshot: view.snapshot, log: view.log }
     }
 
     /// Returns the term of an entry, unless the log ends before it or the snapshot has replaced it.
     pub fn term_at(self, index: LogIndex) -> Option<Term> {
-        let (base, base_term) = self.snapshot.map_or_else(Default::default, |snapshot| {
-            (snapshot.last_included_index, snapshot.last_included_term)
-        });
+        let (base, base_term) = self
+            .snapshot
+            .map_or_else(Default::default, |snapshot| (snapshot.last_included_index, snapshot.last_included_term));
         match index.0.checked_sub(base.0)? {
             0 => Some(base_term),
             offset => Some(self.log.get(usize::try_from(offset - 1).ok()?)?.term),
@@ -197,9 +188,7 @@ impl<'a> StoredCopy<'a> {
         } else if disk(self) < disk(latest) {
             Some(Doubt::Replaced)
         } else {
-            own.zip(logged(latest))
-                .filter(|(own, last)| own.address() != last.address())
-                .map(|_| Doubt::Moved)
+            own.zip(logged(latest)).filter(|(own, last)| own.address() != last.address()).map(|_| Doubt::Moved)
         }
     }
 }

@@ -33,9 +33,7 @@ pub fn disk_in(snapshot: Option<&Snapshot>, log: &[Entry<Command>], member: Node
         let machine = Replica::default().restored(snapshot?.contents()?.1)?;
         Some(LogIndex(machine.queues().disk_of(member.0)))
     };
-    last_admission(base, log, member)
-        .or_else(in_snapshot)
-        .unwrap_or_default()
+    last_admission(base, log, member).or_else(in_snapshot).unwrap_or_default()
 }
 
 fn last_admission(base: LogIndex, entries: &[Entry<Command>], member: NodeId) -> Option<LogIndex> {
@@ -50,18 +48,11 @@ pub fn addressee(raft: &Raft<Replica>, to: NodeId, message: &Message<Command>) -
         message,
         Message::RequestVote(_) | Message::RequestVoteNow(_) | Message::PreVote(_) | Message::RequestVoteReply(_)
     );
-    if is_of_election || is_from_leader(message) {
-        disk_of(raft, to)
-    } else {
-        LogIndex::ZERO
-    }
+    if is_of_election || is_from_leader(message) { disk_of(raft, to) } else { LogIndex::ZERO }
 }
 
 fn is_from_leader(message: &Message<Command>) -> bool {
-    matches!(
-        message,
-        Message::AppendEntries(_) | Message::InstallSnapshot(_) | Message::TimeoutNow { .. }
-    )
+    matches!(message, Message::AppendEntries(_) | Message::InstallSnapshot(_) | Message::TimeoutNow { .. })
 }
 
 /// Reports whether the core may have a message that is meant for `disk`.
@@ -120,11 +111,6 @@ pub fn name_disk(
     if let Message::Rejoin(request) = message
         && (names_disks || disk_of(raft, from) > LogIndex::ZERO)
     {
-        raft.admit(
-            from,
-            *request,
-            Payload::Command(Command::AdmitDisk { member: from.0 }),
-            out,
-        );
+        raft.admit(from, *request, Payload::Command(Command::AdmitDisk { member: from.0 }), out);
     }
 }

@@ -54,34 +54,18 @@ pub(crate) struct Due {
 impl InboundQueue {
     /// Adds a message whose frame has this size in bytes.
     pub(crate) fn push(&mut self, heading: Heading, envelope: Envelope, bytes: usize) -> Result<(), DropReason> {
-        let Envelope {
-            message,
-            epoch: _,
-            sent_at,
-            deliver_at,
-            frame,
-        } = envelope;
+        let Envelope { message, epoch: _, sent_at, deliver_at, frame } = envelope;
         let waiting_bytes = self.waiting_bytes.entry(message.from).or_default();
         if *waiting_bytes + bytes > WAITING_BYTES_MAX {
             return Err(DropReason::Full);
         }
         *waiting_bytes += bytes;
-        self.insert(Waiting {
-            sent_at,
-            deliver_at,
-            message,
-            frame,
-            bytes,
-            heading,
-        });
+        self.insert(Waiting { sent_at, deliver_at, message, frame, bytes, heading });
         Ok(())
     }
 
     fn insert(&mut self, arrival: Waiting) {
-        let earlier = self
-            .waiting
-            .iter()
-            .rposition(|waiting| waiting.deliver_at <= arrival.deliver_at);
+        let earlier = self.waiting.iter().rposition(|waiting| waiting.deliver_at <= arrival.deliver_at);
         self.waiting.insert(earlier.map_or(0, |position| position + 1), arrival);
     }
 
@@ -132,18 +116,14 @@ impl InboundQueue {
             arrives: at,
             summary: MessageSummary::from(&waiting.frame),
         };
-        let waiting = self
-            .waiting
-            .iter()
-            .map(move |waiting| describe(waiting.deliver_at, waiting));
+        let waiting = self.waiting.iter().map(move |waiting| describe(waiting.deliver_at, waiting));
         waiting.chain(self.held.iter().map(move |held| describe(Instant::NEVER, held)))
     }
 
     /// Returns the content of a message in flight.
     pub(crate) fn content(&self, message: MessageId) -> Option<&Message<Command>> {
         let mut all = self.waiting.iter().chain(&self.held);
-        all.find(|waiting| waiting.message == message)
-            .map(|waiting| &waiting.frame)
+        all.find(|waiting| waiting.message == message).map(|waiting| &waiting.frame)
     }
 
     /// Returns the headings of all messages.
@@ -153,39 +133,23 @@ impl InboundQueue {
 
     /// Returns the headings in the same order, to restore those of a queue that was saved.
     pub(crate) fn headings_mut(&mut self) -> impl Iterator<Item = &mut Heading> {
-        self.waiting
-            .iter_mut()
-            .chain(&mut self.held)
-            .map(|waiting| &mut waiting.heading)
+        self.waiting.iter_mut().chain(&mut self.held).map(|waiting| &mut waiting.heading)
     }
 
     /// Returns when the next message arrives.
     pub(crate) fn next(&self) -> Instant {
-        self.waiting
-            .front()
-            .map_or(Instant::NEVER, |waiting| waiting.deliver_at)
+        self.waiting.front().map_or(Instant::NEVER, |waiting| waiting.deliver_at)
     }
 
     /// Removes and returns the next message if it is due.
     pub(crate) fn take_due(&mut self, now: Instant) -> Option<Due> {
-        let Waiting {
-            message,
-            frame,
-            bytes,
-            heading,
-            ..
-        } = self.waiting.pop_front_if(|waiting| waiting.deliver_at <= now)?;
+        let Waiting { message, frame, bytes, heading, .. } =
+            self.waiting.pop_front_if(|waiting| waiting.deliver_at <= now)?;
         let from = message.from;
         if let Some(waiting_bytes) = self.waiting_bytes.get_mut(&from) {
             *waiting_bytes = waiting_bytes.saturating_sub(bytes);
         }
-        Some(Due {
-            message,
-            from,
-            frame,
-            heading,
-            cut: self.cut.contains(&from),
-        })
+        Some(Due { message, from, frame, heading, cut: self.cut.contains(&from) })
     }
 
     /// Returns the peers from which the incoming link is cut.

@@ -22,11 +22,7 @@ impl Links {
         let mut links = Links { links: BTreeMap::new() };
         for peer in peers {
             let listed = settings.iter().rfind(|(to, _)| *to == peer);
-            links.to(
-                peer,
-                listed.map_or(LinkSettings::PERFECT, |(_, settings)| *settings),
-                seed,
-            );
+            links.to(peer, listed.map_or(LinkSettings::PERFECT, |(_, settings)| *settings), seed);
         }
         links
     }

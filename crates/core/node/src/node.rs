@@ -123,21 +123,11 @@ impl Node {
         now: Instant,
         out: &mut NodeOutbox,
     ) -> Result<(Node, Recovery), BootError> {
-        let NodeConfig {
-            raft: config,
-            boot,
-            epoch,
-            links: link_settings,
-            options,
-        } = config;
+        let NodeConfig { raft: config, boot, epoch, links: link_settings, options } = config;
         let (id, members) = (config.id, config.members.clone());
         let identity = Identity::new(id, &members, epoch);
         let rules = config.rules;
-        let identity = if rules.refuse_other_epoch {
-            identity
-        } else {
-            with_epoch_of_log(identity, disk)
-        };
+        let identity = if rules.refuse_other_epoch { identity } else { with_epoch_of_log(identity, disk) };
         let found = match wal::recover(identity, disk) {
             Err(damage) if !rules.refuse_damaged_log => wal::recover_before(identity, disk, &damage),
             found => found,
@@ -165,11 +155,7 @@ impl Node {
                 .unwrap_or_else(|| valid.get(unconfirmed).unwrap_or_default().to_vec()),
         };
         let writer = Writer::after(identity, &found);
-        let recovered = raft_core::Recovered {
-            hard_state: found.hard_state,
-            snapshot: found.snapshot,
-            log: found.log,
-        };
+        let recovered = raft_core::Recovered { hard_state: found.hard_state, snapshot: found.snapshot, log: found.log };
         let links = Links::new(id, &members, &link_settings, config.seed);
         let mut core_outbox = CoreOutbox::default();
         let raft = Raft::boot_with(config, options, recovered, Replica::new(&rules), now, &mut core_outbox)
@@ -311,11 +297,7 @@ impl Node {
     /// Returns when to give the node the next [`NodeInput::Tick`]. Each step can change this.
     #[inline]
     pub fn deadline(&self) -> Instant {
-        if self.paused {
-            Instant::NEVER
-        } else {
-            self.raft.deadline().min(self.inbound.next())
-        }
+        if self.paused { Instant::NEVER } else { self.raft.deadline().min(self.inbound.next()) }
     }
 
     /// Returns the state of the core.
@@ -358,11 +340,7 @@ impl Node {
 
     /// Returns the current position in the node's recording, with a fingerprint of the state.
     pub fn recorded(&self) -> Recorded {
-        Recorded {
-            boot: self.boot,
-            steps: self.step_log.count(),
-            fingerprint: self.fingerprint(),
-        }
+        Recorded { boot: self.boot, steps: self.step_log.count(), fingerprint: self.fingerprint() }
     }
 
     /// Reports whether anything happened since the last report. Cheap.
@@ -381,17 +359,9 @@ impl Node {
             return None;
         }
         let pending = self.report_builder.take_report();
-        let log = pending
-            .log_changed_from
-            .map(|from| state::log_patch(&self.view(), from));
+        let log = pending.log_changed_from.map(|from| state::log_patch(&self.view(), from));
         let queues = pending.queues_changed.then(|| self.queues_summary());
-        Some(Report {
-            now,
-            status: self.status(),
-            events: pending.events,
-            log,
-            queues,
-        })
+        Some(Report { now, status: self.status(), events: pending.events, log, queues })
     }
 
     /// Appends the events since the last report to `events`, for a host that reads everything else from the node itself.
@@ -531,10 +501,7 @@ impl Node {
 
     /// Returns the peers to which the outgoing link is cut.
     pub fn cut_outbound(&self) -> Vec<NodeId> {
-        self.links()
-            .filter(|(_, link)| link.cut)
-            .map(|(peer, _)| peer)
-            .collect()
+        self.links().filter(|(_, link)| link.cut).map(|(peer, _)| peer).collect()
     }
 
     /// Returns the peers from which the incoming link is cut.
@@ -550,10 +517,7 @@ impl Node {
     /// Returns the configuration for another boot of this member: that of this boot, with the current timing and links, and with the given
     /// boot number and seed.
     pub fn config_for(&self, boot: u32, seed: u64) -> NodeConfig {
-        let raft = Config {
-            seed,
-            ..self.raft.config().clone()
-        };
+        let raft = Config { seed, ..self.raft.config().clone() };
         NodeConfig {
             raft,
             boot,
@@ -587,10 +551,7 @@ impl Node {
 /// Returns the identity with the epoch of the log, for a node that accepts any epoch.
 fn with_epoch_of_log(identity: Identity, disk: Files<'_>) -> Identity {
     match wal::recover(identity, disk).map_err(|damage| damage.what) {
-        Err(wal::Flaw::OtherEpoch { found, .. }) => Identity {
-            epoch: found,
-            ..identity
-        },
+        Err(wal::Flaw::OtherEpoch { found, .. }) => Identity { epoch: found, ..identity },
         _ => identity,
     }
 }

@@ -95,11 +95,7 @@ impl Promise {
         let data = StoredCopy::of(view);
         let entry_at = |index| data.term_at(index).map(|term| EntryId { index, term });
         // After a boot, the node knows no commit until it has a leader.
-        let still_known = if self.committed.is_in(data) {
-            self.committed.index
-        } else {
-            LogIndex::ZERO
-        };
+        let still_known = if self.committed.is_in(data) { self.committed.index } else { LogIndex::ZERO };
         let committed = view.commit_index.max(still_known).min(view.durable_index);
         // The terms are unknown while a snapshot from the leader is not flushed.
         let (Some(committed), Some(last)) = (entry_at(committed), entry_at(view.durable_index)) else {
@@ -122,10 +118,7 @@ impl Promise {
         // The host may have stored this before the node could store that it rejoins.
         let of_copy = self.lack.filter(|lack| *lack == Lack::Unknown);
         if data.is_unused_restore() && !(has_promised && self.is_of_history(data)) {
-            *self = Promise {
-                lack: Some(Lack::Founders),
-                ..Promise::default()
-            };
+            *self = Promise { lack: Some(Lack::Founders), ..Promise::default() };
         } else if data.hard_state.term == Term(0) {
             // A node without data rejoins anyway. It keeps the promise, because a person can still put an earlier folder back.
             self.lack = None;
@@ -151,11 +144,7 @@ impl Promise {
 
     /// Returns the last term in which the node can have voted, in the history of its folder.
     pub fn forgotten_term(&self) -> Term {
-        if self.lack == Some(Lack::History) {
-            Term(0)
-        } else {
-            self.term
-        }
+        if self.lack == Some(Lack::History) { Term(0) } else { self.term }
     }
 
     fn is_of_history(&self, data: StoredCopy<'_>) -> bool {

@@ -110,12 +110,7 @@ pub struct NodeSegment {
 impl Incarnation {
     /// Creates an incarnation without inputs, for a node that boots with the same arguments.
     pub fn new(config: NodeConfig, disk: [Vec<u8>; 2], started: Instant) -> Incarnation {
-        Incarnation {
-            config,
-            disk,
-            started,
-            steps: Vec::new(),
-        }
+        Incarnation { config, disk, started, steps: Vec::new() }
     }
 
     /// Returns the number of steps up to `until`, including those at `until`.

@@ -59,9 +59,7 @@ pub struct RecoveryPlan<'a> {
 impl<'a> RecoveryPlan<'a> {
     /// Chooses among nodes that run, or have booted from their disks. Returns `None` if there is none.
     pub fn of(copies: &[&'a Node]) -> Option<RecoveryPlan<'a>> {
-        let source = *copies
-            .iter()
-            .max_by_key(|node| (last_entry(node), Reverse(node.view().id)))?;
+        let source = *copies.iter().max_by_key(|node| (last_entry(node), Reverse(node.view().id)))?;
         let copy = |id| copies.iter().map(|node| node.view()).find(|view| view.id == id);
         let is_complete = |id| copy(id).is_some_and(|view| !view.is_rejoining && view.last_index() > LogIndex::ZERO);
         let members = source.view().configuration;
@@ -77,10 +75,7 @@ impl<'a> RecoveryPlan<'a> {
     /// Returns the log file with which a node starts the new history, in a new epoch.
     pub fn log_file(&self, id: NodeId, epoch: Epoch) -> Vec<u8> {
         let (view, mut file) = (self.source.view(), Vec::new());
-        let hard_state = HardState {
-            term: self.term,
-            voted_for: None,
-        };
+        let hard_state = HardState { term: self.term, voted_for: None };
         let identity = Identity::new(id, self.source.members(), epoch);
         Writer::new(identity, 0, 0).whole(view.snapshot, hard_state, view.log, &mut file);
         file

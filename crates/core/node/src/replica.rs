@@ -38,20 +38,11 @@ impl Replica {
 
     /// Returns the command as if it belonged to the session that was opened at its log index, whatever its nonce.
     fn without_nonce(&self, command: &Command) -> Command {
-        let Command::Write {
-            session,
-            sequence,
-            write,
-        } = command.clone()
-        else {
+        let Command::Write { session, sequence, write } = command.clone() else {
             return command.clone();
         };
         let mut known = self.queues.sessions().map(|session| session.id);
-        Command::Write {
-            session: known.find(|known| known.index == session.index).unwrap_or(session),
-            sequence,
-            write,
-        }
+        Command::Write { session: known.find(|known| known.index == session.index).unwrap_or(session), sequence, write }
     }
 
     /// Returns the same queues and sessions, for a history that has no name yet.
@@ -79,14 +70,7 @@ impl Machine for Replica {
             self.queues.apply(index.0, &Command::OpenSession { nonce });
             let session = SessionId { index: index.0, nonce };
             let sequence = Sequence(1);
-            return self.queues.apply(
-                index.0,
-                &Command::Write {
-                    session,
-                    sequence,
-                    write: write.clone(),
-                },
-            );
+            return self.queues.apply(index.0, &Command::Write { session, sequence, write: write.clone() });
         }
         self.queues.apply(index.0, command)
     }
@@ -101,18 +85,14 @@ impl Machine for Replica {
     }
 
     fn restored(&self, snapshot: &[u8]) -> Option<Replica> {
-        let version = *snapshot
-            .first()
-            .filter(|version| (snapshot_versions::OLDEST..=SNAPSHOT_VERSION).contains(version))?;
+        let version =
+            *snapshot.first().filter(|version| (snapshot_versions::OLDEST..=SNAPSHOT_VERSION).contains(version))?;
         let queues = codec::decode_as(version, SNAPSHOT_BYTES_MAX, snapshot).ok()?;
         Some(Replica { queues, ..*self })
     }
 
     fn set_rules(&mut self, rules: &Rules) {
-        *self = Replica {
-            queues: std::mem::take(&mut self.queues),
-            ..Replica::new(rules)
-        };
+        *self = Replica { queues: std::mem::take(&mut self.queues), ..Replica::new(rules) };
     }
 
     /// Returns the largest size that postcard can need: 1 byte for a variant, 10 for a 64-bit number.
@@ -122,10 +102,7 @@ impl Machine for Replica {
             Command::AdmitDisk { .. } => 2,
             Command::OpenSession { .. } | Command::NameHistory { .. } => 11,
             Command::OpenKeyedSession { .. } => 26,
-            Command::Write {
-                write: Write::PushAll { items, .. },
-                ..
-            } => 44 + 10 * items.as_slice().len(),
+            Command::Write { write: Write::PushAll { items, .. }, .. } => 44 + 10 * items.as_slice().len(),
             Command::Write { .. } => 52,
         }
     }

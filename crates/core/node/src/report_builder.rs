@@ -111,10 +111,7 @@ impl ReportBuilder {
     }
 
     fn log_changed(&mut self, from: LogIndex) {
-        let earliest = self
-            .pending
-            .log_changed_from
-            .map_or(from, |earliest| earliest.min(from));
+        let earliest = self.pending.log_changed_from.map_or(from, |earliest| earliest.min(from));
         self.pending.log_changed_from = Some(earliest);
     }
 }
@@ -128,11 +125,7 @@ mod tests {
 
     #[test]
     fn only_a_message_without_an_effect_can_wait() {
-        let message = MessageId {
-            from: NodeId(2),
-            boot: 1,
-            number: 1,
-        };
+        let message = MessageId { from: NodeId(2), boot: 1, number: 1 };
         let mut builder = ReportBuilder::default();
         assert!(builder.has_urgent_news());
         builder.take_report();

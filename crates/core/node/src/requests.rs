@@ -65,15 +65,7 @@ impl Request {
     pub fn command(self) -> Option<Command> {
         match self {
             Request::OpenSession { nonce } => Some(Command::OpenSession { nonce }),
-            Request::Write {
-                session,
-                sequence,
-                write,
-            } => Some(Command::Write {
-                session,
-                sequence,
-                write,
-            }),
+            Request::Write { session, sequence, write } => Some(Command::Write { session, sequence, write }),
             Request::OpenKeyedSession { nonce, key, elapsed_ms } => {
                 Some(Command::OpenKeyedSession { nonce, key, elapsed_ms })
             }

@@ -239,10 +239,7 @@ impl<P: Platform> RunLoop<P> {
             return Ok(NextTurn::AtOnce { stalled });
         }
         let due = [report_due, self.deadline(), self.pending_flush.due(), self.marker_due()];
-        Ok(NextTurn::At {
-            due_wall_ms: due.into_iter().flatten().reduce(f64::min),
-            flushed: took_us.is_some(),
-        })
+        Ok(NextTurn::At { due_wall_ms: due.into_iter().flatten().reduce(f64::min), flushed: took_us.is_some() })
     }
 
     /// Reports whether a timer of the node has expired. The host should then first receive the messages that wait.
@@ -271,9 +268,7 @@ impl<P: Platform> RunLoop<P> {
             self.pending_flush.request(write, self.platform.wall_ms());
         }
         let platform = &self.platform;
-        let made = self
-            .pending_flush
-            .flush(&mut self.disk, &mut self.messages, || platform.wall_ms())?;
+        let made = self.pending_flush.flush(&mut self.disk, &mut self.messages, || platform.wall_ms())?;
         self.synced = self.platform.end_of_flush(made);
         if !marker_waits {
             self.outbox.clear();
@@ -377,8 +372,7 @@ impl<P: Platform> RunLoop<P> {
         }
         self.record_steps();
         let replies = self.outbox.replies.drain(..);
-        self.messages
-            .extend(replies.map(|(request, reply)| FromNode::Reply { request, reply }));
+        self.messages.extend(replies.map(|(request, reply)| FromNode::Reply { request, reply }));
         if let Some(term) = self.outbox.leading.take() {
             self.messages.push(FromNode::Leading { term });
         }
@@ -391,10 +385,7 @@ impl<P: Platform> RunLoop<P> {
     /// Posts the waiting messages to the observer.
     fn post_messages(&mut self, post: &dyn Fn(Batch<FromNode>)) {
         if !self.messages.is_empty() {
-            post(Batch {
-                sent_at: self.now(),
-                messages: mem::take(&mut self.messages),
-            });
+            post(Batch { sent_at: self.now(), messages: mem::take(&mut self.messages) });
         }
     }
 
@@ -424,9 +415,7 @@ impl<P: Platform> RunLoop<P> {
     /// Returns the wall time of the node's deadline, or an earlier time at which the clock must be read again.
     fn deadline(&self) -> Option<f64> {
         let wall_ms = self.platform.wall_ms();
-        self.clock
-            .wall_delay_ms(self.node.deadline(), wall_ms)
-            .map(|delay_ms| wall_ms + delay_ms)
+        self.clock.wall_delay_ms(self.node.deadline(), wall_ms).map(|delay_ms| wall_ms + delay_ms)
     }
 
     fn now(&mut self) -> Instant {

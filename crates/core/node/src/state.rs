@@ -19,10 +19,7 @@ pub(crate) fn status(view: &View<'_, Replica>, paused: bool, disk_bytes: u64, ba
         snapshot_index: view.snapshot_index(),
         last_index: view.last_index(),
         durable_index: view.durable_index,
-        durable_hard_state: HardState {
-            voted_for: durable_vote(view),
-            ..view.durable_hard_state
-        },
+        durable_hard_state: HardState { voted_for: durable_vote(view), ..view.durable_hard_state },
         commit_index: view.commit_index,
         last_applied: view.last_applied,
         deadline: view.deadline,
@@ -45,14 +42,9 @@ pub(crate) fn status(view: &View<'_, Replica>, paused: bool, disk_bytes: u64, ba
 pub(crate) fn queues_summary(view: &View<'_, Replica>) -> QueuesSummary {
     let machine = view.machine.queues();
     let count = machine.queues().len() as u64;
-    let later = later_queues(view, count)
-        .into_iter()
-        .filter_map(|qid| machine.queue(qid));
+    let later = later_queues(view, count).into_iter().filter_map(|qid| machine.queue(qid));
     let shown = machine.queues().take(QUEUES_SHOWN_MAX).chain(later);
-    QueuesSummary {
-        count,
-        queues: shown.map(|queue| queue_summary(queue, ITEMS_SHOWN_MAX)).collect(),
-    }
+    QueuesSummary { count, queues: shown.map(|queue| queue_summary(queue, ITEMS_SHOWN_MAX)).collect() }
 }
 
 /// Returns, in ascending order, the queues after the first ones that a person is likely to look for: the newest, and
@@ -89,10 +81,7 @@ pub(crate) fn log_patch(view: &View<'_, Replica>, from: LogIndex) -> LogPatch {
     let from = from.max(view.snapshot_index().next());
     let kept = from.0 - view.snapshot_index().0 - 1;
     let kept = usize::try_from(kept).unwrap_or(usize::MAX).min(view.log.len());
-    LogPatch {
-        from,
-        entries: view.log[kept..].to_vec(),
-    }
+    LogPatch { from, entries: view.log[kept..].to_vec() }
 }
 
 /// Returns the complete state.
@@ -118,16 +107,9 @@ pub(crate) fn describe(view: &View<'_, Replica>, now: Instant, disk_bytes: u64) 
         },
         followers: view.progress.to_vec(),
         sessions: sessions(view),
-        queues: view
-            .machine
-            .queues()
-            .queues()
-            .map(|queue| queue_summary(queue, usize::MAX))
-            .collect(),
+        queues: view.machine.queues().queues().map(|queue| queue_summary(queue, usize::MAX)).collect(),
         snapshot_index: view.snapshot_index(),
-        log: entries
-            .map(|(entry, index)| describe_entry(LogIndex(index), entry, view.commit_index))
-            .collect(),
+        log: entries.map(|(entry, index)| describe_entry(LogIndex(index), entry, view.commit_index)).collect(),
     }
 }
 
@@ -159,18 +141,9 @@ fn describe_entry(index: LogIndex, entry: &Entry<Command>, commit_index: LogInde
         Payload::Command(
             command @ (Command::RaiseQueueLimit | Command::NameHistory { .. } | Command::AdmitDisk { .. }),
         ) => (command.to_string(), None, None),
-        Payload::Command(Command::Write {
-            session,
-            sequence,
-            write,
-        }) => (write.to_string(), Some(session.to_string()), Some(*sequence)),
+        Payload::Command(Command::Write { session, sequence, write }) => {
+            (write.to_string(), Some(session.to_string()), Some(*sequence))
+        }
     };
-    DescribedEntry {
-        index,
-        term: entry.term,
-        command,
-        session,
-        sequence,
-        committed: index <= commit_index,
-    }
+    DescribedEntry { index, term: entry.term, command, session, sequence, committed: index <= commit_index }
 }

@@ -74,25 +74,18 @@ impl From<&Message<Command>> for MessageSummary {
                 last_log_index: request.last_log_index,
                 last_log_term: request.last_log_term,
             },
-            Message::PreVoteReply(reply) => MessageSummary::PreVoteAnswer {
-                term: reply.term,
-                granted: reply.granted,
-            },
+            Message::PreVoteReply(reply) => MessageSummary::PreVoteAnswer { term: reply.term, granted: reply.granted },
             Message::TimeoutNow { term } => MessageSummary::TimeoutNow { term: *term },
             Message::Rejoin(request) => MessageSummary::Rejoin { term: request.term },
-            Message::RejoinReply(reply) => MessageSummary::RejoinAnswer {
-                term: reply.term,
-                admitted_at: reply.admitted_at,
-            },
+            Message::RejoinReply(reply) => {
+                MessageSummary::RejoinAnswer { term: reply.term, admitted_at: reply.admitted_at }
+            }
             Message::RequestVote(request) | Message::RequestVoteNow(request) => MessageSummary::RequestVote {
                 term: request.term,
                 last_log_index: request.last_log_index,
                 last_log_term: request.last_log_term,
             },
-            Message::RequestVoteReply(reply) => MessageSummary::Vote {
-                term: reply.term,
-                granted: reply.granted,
-            },
+            Message::RequestVoteReply(reply) => MessageSummary::Vote { term: reply.term, granted: reply.granted },
             Message::AppendEntries(append) if append.entries.is_empty() => MessageSummary::Heartbeat {
                 term: append.term,
                 prev_log_index: append.prev_log_index,
@@ -105,19 +98,10 @@ impl From<&Message<Command>> for MessageSummary {
                 leader_commit: append.leader_commit,
             },
             Message::AppendEntriesReply(reply) => match reply.outcome {
-                AppendOutcome::Matched { match_index } => MessageSummary::Matched {
-                    term: reply.term,
-                    match_index,
-                },
-                AppendOutcome::Conflict {
-                    prev_log_index,
-                    conflict_index,
-                    ..
-                } => MessageSummary::Refused {
-                    term: reply.term,
-                    prev_log_index,
-                    conflict_index,
-                },
+                AppendOutcome::Matched { match_index } => MessageSummary::Matched { term: reply.term, match_index },
+                AppendOutcome::Conflict { prev_log_index, conflict_index, .. } => {
+                    MessageSummary::Refused { term: reply.term, prev_log_index, conflict_index }
+                }
                 AppendOutcome::StaleTerm => MessageSummary::StaleTerm { term: reply.term },
             },
             Message::InstallSnapshot(part) => MessageSummary::Snapshot {
@@ -132,10 +116,9 @@ impl From<&Message<Command>> for MessageSummary {
                     last_included_index: reply.last_included_index,
                     bytes,
                 },
-                InstallOutcome::Installed => MessageSummary::Matched {
-                    term: reply.term,
-                    match_index: reply.last_included_index,
-                },
+                InstallOutcome::Installed => {
+                    MessageSummary::Matched { term: reply.term, match_index: reply.last_included_index }
+                }
                 InstallOutcome::StaleTerm => MessageSummary::StaleTerm { term: reply.term },
             },
         }
@@ -145,97 +128,46 @@ impl From<&Message<Command>> for MessageSummary {
 impl fmt::Display for MessageSummary {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            MessageSummary::RequestVote {
-                term,
-                last_log_index,
-                last_log_term,
-            } => {
-                write!(
-                    f,
-                    "RequestVote of {term}, log up to index {last_log_index} of {last_log_term}"
-                )
+            MessageSummary::RequestVote { term, last_log_index, last_log_term } => {
+                write!(f, "RequestVote of {term}, log up to index {last_log_index} of {last_log_term}")
             }
             MessageSummary::Vote { term, granted: true } => write!(f, "vote granted for {term}"),
             MessageSummary::Vote { term, granted: false } => write!(f, "vote refused in {term}"),
-            MessageSummary::PreVote {
-                term,
-                last_log_index,
-                last_log_term,
-            } => write!(
-                f,
-                "PreVote in {term}, log up to index {last_log_index} of {last_log_term}"
-            ),
+            MessageSummary::PreVote { term, last_log_index, last_log_term } => {
+                write!(f, "PreVote in {term}, log up to index {last_log_index} of {last_log_term}")
+            }
             MessageSummary::PreVoteAnswer { term, granted: true } => write!(f, "pre-vote granted in {term}"),
             MessageSummary::PreVoteAnswer { term, granted: false } => write!(f, "pre-vote refused in {term}"),
             MessageSummary::TimeoutNow { term } => write!(f, "TimeoutNow of {term}: start an election"),
             MessageSummary::Rejoin { term } => write!(f, "Rejoin in {term}: the sender may have lost its disk"),
-            MessageSummary::RejoinAnswer {
-                term,
-                admitted_at: Some(index),
-            } => write!(f, "answer to Rejoin in {term}: catch up to index {index}"),
-            MessageSummary::RejoinAnswer { term, .. } => write!(f, "answer to Rejoin in {term}: the sender's state"),
-            MessageSummary::Heartbeat {
-                term,
-                prev_log_index,
-                leader_commit,
-            } => {
-                write!(
-                    f,
-                    "heartbeat of {term} after index {prev_log_index}, committed up to {leader_commit}"
-                )
+            MessageSummary::RejoinAnswer { term, admitted_at: Some(index) } => {
+                write!(f, "answer to Rejoin in {term}: catch up to index {index}")
             }
-            MessageSummary::Append {
-                term,
-                first,
-                last,
-                leader_commit,
-            } => {
+            MessageSummary::RejoinAnswer { term, .. } => write!(f, "answer to Rejoin in {term}: the sender's state"),
+            MessageSummary::Heartbeat { term, prev_log_index, leader_commit } => {
+                write!(f, "heartbeat of {term} after index {prev_log_index}, committed up to {leader_commit}")
+            }
+            MessageSummary::Append { term, first, last, leader_commit } => {
                 write!(f, "AppendEntries of {term} with {}", EntryRange(*first, *last))?;
                 write!(f, ", committed up to {leader_commit}")
             }
             MessageSummary::Matched { term, match_index } => {
                 write!(f, "log matches up to index {match_index} in {term}")
             }
-            MessageSummary::Refused {
-                term,
-                prev_log_index,
-                conflict_index,
-            } => {
-                write!(
-                    f,
-                    "AppendEntries after index {prev_log_index} refused in {term}, retry from {conflict_index}"
-                )
+            MessageSummary::Refused { term, prev_log_index, conflict_index } => {
+                write!(f, "AppendEntries after index {prev_log_index} refused in {term}, retry from {conflict_index}")
             }
             MessageSummary::StaleTerm { term } => write!(f, "AppendEntries of an older term refused in {term}"),
-            MessageSummary::Snapshot {
-                term,
-                last_included_index,
-                bytes: 0,
-                done: false,
-            } => write!(
-                f,
-                "InstallSnapshot of {term} up to index {last_included_index}: asks how much has arrived"
-            ),
-            MessageSummary::Snapshot {
-                term,
-                last_included_index,
-                bytes,
-                done,
-            } => {
-                let part = if *done { "the last" } else { "the next" };
-                write!(
-                    f,
-                    "InstallSnapshot of {term} up to index {last_included_index}, {part} {bytes} bytes"
-                )
+            MessageSummary::Snapshot { term, last_included_index, bytes: 0, done: false } => {
+                write!(f, "InstallSnapshot of {term} up to index {last_included_index}: asks how much has arrived")
             }
-            MessageSummary::SnapshotReceived {
-                term,
-                last_included_index,
-                bytes,
-            } => write!(
-                f,
-                "{bytes} bytes of the snapshot up to index {last_included_index} received in {term}"
-            ),
+            MessageSummary::Snapshot { term, last_included_index, bytes, done } => {
+                let part = if *done { "the last" } else { "the next" };
+                write!(f, "InstallSnapshot of {term} up to index {last_included_index}, {part} {bytes} bytes")
+            }
+            MessageSummary::SnapshotReceived { term, last_included_index, bytes } => {
+                write!(f, "{bytes} bytes of the snapshot up to index {last_included_index} received in {term}")
+            }
         }
     }
 }
@@ -246,11 +178,7 @@ struct EntryRange(LogIndex, LogIndex);
 impl fmt::Display for EntryRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let EntryRange(first, last) = self;
-        if first == last {
-            write!(f, "entry {first}")
-        } else {
-            write!(f, "entries {first} to {last}")
-        }
+        if first == last { write!(f, "entry {first}") } else { write!(f, "entries {first} to {last}") }
     }
 }
 
@@ -258,62 +186,32 @@ impl fmt::Display for NodeEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             NodeEvent::Raft(event) => write!(f, "{event}"),
-            NodeEvent::Sent {
-                message,
-                to,
-                summary,
-                fate,
-            } => {
+            NodeEvent::Sent { message, to, summary, fate } => {
                 write!(f, "Sent {message} to {to}: {summary}")?;
                 match fate {
-                    Fate::Arrives {
-                        at_us,
-                        again_at_us: None,
-                    } => write!(f, " (arrives at {})", Instant(*at_us)),
-                    Fate::Arrives {
-                        at_us,
-                        again_at_us: Some(again_us),
-                    } => {
-                        write!(
-                            f,
-                            " (arrives at {} and again at {})",
-                            Instant(*at_us),
-                            Instant(*again_us)
-                        )
+                    Fate::Arrives { at_us, again_at_us: None } => write!(f, " (arrives at {})", Instant(*at_us)),
+                    Fate::Arrives { at_us, again_at_us: Some(again_us) } => {
+                        write!(f, " (arrives at {} and again at {})", Instant(*at_us), Instant(*again_us))
                     }
                     Fate::Lost => write!(f, " (lost in the network)"),
                     Fate::Cut => write!(f, " (the link is cut)"),
                 }
             }
             NodeEvent::Received { message } => write!(f, "Received {message} from {}", message.from),
-            NodeEvent::Dropped {
-                message: Some(message),
-                from,
-                why,
-            } => write!(f, "Dropped {message} from {from}: {why}"),
-            NodeEvent::Dropped {
-                message: None,
-                from,
-                why,
-            } => write!(f, "Dropped a message from {from}: {why}"),
-            NodeEvent::Requested {
-                request,
-                operation: Some(operation),
-            } => write!(f, "Received {request}: {}", operation.short()),
-            NodeEvent::Requested {
-                request,
-                operation: None,
-            } => write!(f, "Received {request}: open a session"),
+            NodeEvent::Dropped { message: Some(message), from, why } => {
+                write!(f, "Dropped {message} from {from}: {why}")
+            }
+            NodeEvent::Dropped { message: None, from, why } => write!(f, "Dropped a message from {from}: {why}"),
+            NodeEvent::Requested { request, operation: Some(operation) } => {
+                write!(f, "Received {request}: {}", operation.short())
+            }
+            NodeEvent::Requested { request, operation: None } => write!(f, "Received {request}: open a session"),
             NodeEvent::AdminRequested { request, body } => write!(f, "Received {request}: {body}"),
             NodeEvent::Replied { request, reply } => write!(f, "Answered {request}: {reply}"),
             NodeEvent::Altered { message, action } => write!(f, "A person {} {message}", past_tense(*action)),
             NodeEvent::Synced { bytes, wall_us: 0 } => write!(f, "Flushed {bytes} bytes to disk"),
             NodeEvent::Synced { bytes, wall_us } => {
-                write!(
-                    f,
-                    "Flushed {bytes} bytes to disk in {:.3} ms of wall time",
-                    *wall_us as f64 / 1000.0
-                )
+                write!(f, "Flushed {bytes} bytes to disk in {:.3} ms of wall time", *wall_us as f64 / 1000.0)
             }
             NodeEvent::Omitted { count } => write!(f, "Omitted {count} events: there were too many for one report"),
         }
@@ -395,19 +293,7 @@ mod tests {
     #[test]
     fn decimals_are_written_as_rust_writes_them() {
         let large = (1_u64 << 53) as f64;
-        for number in [
-            0.0,
-            1.0,
-            -8.0,
-            0.001,
-            0.25,
-            33.3,
-            59_999.999,
-            4_294_967_288.0,
-            large,
-            f64::NAN,
-            f64::INFINITY,
-        ] {
+        for number in [0.0, 1.0, -8.0, 0.001, 0.25, 33.3, 59_999.999, 4_294_967_288.0, large, f64::NAN, f64::INFINITY] {
             assert_eq!(decimal(number).to_string(), number.to_string());
         }
         assert_eq!(decimal(0.1 + 0.2).to_string(), "0.3");

@@ -174,10 +174,7 @@ impl Writer {
 
     /// Continues the file that [`recover`] found.
     pub fn after(identity: Identity, found: &Recovered) -> Writer {
-        Writer {
-            is_version_3: found.is_version_3,
-            ..Writer::new(identity, found.generation, found.valid_bytes)
-        }
+        Writer { is_version_3: found.is_version_3, ..Writer::new(identity, found.generation, found.valid_bytes) }
     }
 
     /// Sets the members for files that are started from now on.
@@ -250,25 +247,11 @@ impl Writer {
         out: &mut Vec<u8>,
     ) {
         let (first, mut rest) = split_for_record(append);
-        self.write_record(
-            &Record::Batch {
-                hard_state,
-                truncate_from,
-                append: first,
-            },
-            out,
-        );
+        self.write_record(&Record::Batch { hard_state, truncate_from, append: first }, out);
         while !rest.is_empty() {
             let (append, later) = split_for_record(rest);
             rest = later;
-            self.write_record(
-                &Record::Batch {
-                    hard_state: None,
-                    truncate_from: None,
-                    append,
-                },
-                out,
-            );
+            self.write_record(&Record::Batch { hard_state: None, truncate_from: None, append }, out);
         }
     }
 
@@ -313,10 +296,7 @@ impl Writer {
         out.extend_from_slice(&[0; RECORD_HEAD_BYTES]);
         encode_body(record, out);
         let framed = &mut out[start..];
-        debug_assert!(
-            framed.len() <= RECORD_HEAD_BYTES + RECORD_BODY_BYTES_MAX,
-            "RECORD_ENTRIES_MAX entries fit"
-        );
+        debug_assert!(framed.len() <= RECORD_HEAD_BYTES + RECORD_BODY_BYTES_MAX, "RECORD_ENTRIES_MAX entries fit");
         file::fill_head(framed, header.salt(), self.written, self.acknowledged);
         self.written += framed.len() as u64;
     }
@@ -326,11 +306,7 @@ impl Writer {
 fn encode_body(record: &Record<&[Entry<Command>]>, out: &mut Vec<u8>) {
     // The position of the variant, and 0 for each `None`.
     match record {
-        Record::Batch {
-            hard_state: None,
-            truncate_from: None,
-            append,
-        } if direct::IS_USED => {
+        Record::Batch { hard_state: None, truncate_from: None, append } if direct::IS_USED => {
             out.extend_from_slice(&[RECORD_VERSION, 0, 0, 0]);
             direct::append_entries(append, out);
         }
@@ -381,9 +357,7 @@ pub struct Recovered {
 impl Recovered {
     /// Returns the last entry that the snapshot replaces, or 0 without a snapshot.
     pub fn snapshot_index(&self) -> LogIndex {
-        self.snapshot
-            .as_ref()
-            .map_or(LogIndex::ZERO, |snapshot| snapshot.last_included_index)
+        self.snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.last_included_index)
     }
 }
 
@@ -435,12 +409,7 @@ pub fn recover(identity: Identity, files: Files<'_>) -> Result<Recovered, Damage
     let bytes = files.map(|file| file.len() as u64);
     let [first, second] = contents;
     let (new, old) = if newer == 0 { (first, second) } else { (second, first) };
-    let refused = |file: usize, (record, offset, what): (u64, u64, Flaw)| Damage {
-        file,
-        record,
-        offset,
-        what,
-    };
+    let refused = |file: usize, (record, offset, what): (u64, u64, Flaw)| Damage { file, record, offset, what };
     let no_seal = |found: &Found| (found.records + 1, found.valid_bytes, Flaw::NoSeal);
     // The valid file, its contents, and whether the other is an interrupted start that is dropped.
     let (file, found, drops_other) = match (new, old) {
@@ -494,10 +463,7 @@ pub(crate) fn recover_before(identity: Identity, files: Files<'_>, damage: &Dama
     let mut before = files;
     before[damage.file] = &files[damage.file][..sound];
     let found = recover(identity, before)?;
-    Ok(Recovered {
-        dropped_bytes: files[found.file].len() as u64 - found.valid_bytes,
-        ..found
-    })
+    Ok(Recovered { dropped_bytes: files[found.file].len() as u64 - found.valid_bytes, ..found })
 }
 
 /// Returns the newer file according to the generations. A file without a valid header may have just been started, so the other counts as

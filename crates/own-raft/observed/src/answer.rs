@@ -38,55 +38,31 @@ impl Answer {
             }
             None => "These files are not enough to judge any guarantee.".to_owned(),
         };
-        let failure = failures(run, wrong_step)
-            .next()
-            .map(|(_, text)| format!("The test has failed: “{text}”"));
+        let failure = failures(run, wrong_step).next().map(|(_, text)| format!("The test has failed: “{text}”"));
         // A tester ends a run wherever it likes.
         let is_tested = run.evidence.all_messages_of.is_some() || !run.calls.is_empty();
-        let Ending {
-            sentences: state,
-            details,
-        } = if is_tested {
-            Ending::default()
-        } else {
-            Ending::of(run, reigns)
-        };
+        let Ending { sentences: state, details } = if is_tested { Ending::default() } else { Ending::of(run, reigns) };
         let mut sentences = Vec::new();
         if let Some(step) = wrong_step.filter(|step| broken.is_none_or(|it| step.finding.at_us < instant(it))) {
-            let (name, at) = (
-                step.finding.node.as_deref().unwrap_or_default(),
-                run.clock.text(step.finding.at_us),
-            );
+            let (name, at) = (step.finding.node.as_deref().unwrap_or_default(), run.clock.text(step.finding.at_us));
             sentences.extend([format!("{name} breaks a rule of Raft at {at}."), step.text.clone()]);
             sentences.extend(broken.map(|it| violation(run, it)).or(failure));
         } else if let Some(broken) = broken {
             sentences.extend([violation(run, broken), broken.text.clone()]);
             sentences.extend(suspected.filter(|it| instant(it) < instant(broken)).and_then(|it| {
                 let (node, name) = (it.finding.as_ref()?.node.as_ref()?, it.guarantee.name());
-                Some(format!(
-                    "Before that, {node} may have broken the guarantee “{name}”: see below."
-                ))
+                Some(format!("Before that, {node} may have broken the guarantee “{name}”: see below."))
             }));
         } else if let Some(stall) = crate::check::stall(run) {
             let at = run.clock.text(stall.finding.at_us);
             sentences.extend(
-                [format!("A lead, not proven: progress stops at {at}."), stall.text]
-                    .into_iter()
-                    .chain(failure),
+                [format!("A lead, not proven: progress stops at {at}."), stall.text].into_iter().chain(failure),
             );
         } else if let Some(suspected) = suspected.filter(|_| run.evidence.is_guessed) {
             sentences.extend(failure.into_iter().chain([verdict, suspected.text.clone()]));
         } else {
-            let calls = judgements
-                .iter()
-                .filter(|it| it.guarantee == Guarantee::Linearizable && !run.calls.is_empty());
-            sentences.extend(
-                failure
-                    .into_iter()
-                    .chain(state)
-                    .chain([verdict])
-                    .chain(calls.map(|it| it.text.clone())),
-            );
+            let calls = judgements.iter().filter(|it| it.guarantee == Guarantee::Linearizable && !run.calls.is_empty());
+            sentences.extend(failure.into_iter().chain(state).chain([verdict]).chain(calls.map(|it| it.text.clone())));
         }
         if let Some(panic) = run.complaints.first().filter(|it| {
             it.level == Level::Panic && broken.is_none() && !sentences.iter().any(|said| said.contains(&it.text))
@@ -94,23 +70,16 @@ impl Answer {
             let (name, text) = (panic.files.join(", "), &panic.text);
             sentences.insert(0, format!("“{name}” has a fatal line: “{text}”"));
         }
-        Answer {
-            headline: sentences.remove(0),
-            summary: sentences.join(" "),
-            details,
-        }
+        Answer { headline: sentences.remove(0), summary: sentences.join(" "), details }
     }
 }
 
 /// Returns the position and the text of each failure. A wrong step replaces those that are concluded from messages.
 pub fn failures<'a>(run: &'a Run, wrong_step: Option<&WrongStep>) -> impl Iterator<Item = (usize, &'a str)> {
-    run.events
-        .iter()
-        .enumerate()
-        .filter_map(move |(position, event)| match &event.kind {
-            Kind::Failure(text, _) if !event.is_inferred || wrong_step.is_none() => Some((position, &**text)),
-            _ => None,
-        })
+    run.events.iter().enumerate().filter_map(move |(position, event)| match &event.kind {
+        Kind::Failure(text, _) if !event.is_inferred || wrong_step.is_none() => Some((position, &**text)),
+        _ => None,
+    })
 }
 
 fn instant(judgement: &Judgement) -> i64 {
@@ -120,10 +89,7 @@ fn instant(judgement: &Judgement) -> i64 {
 /// Returns a sentence with the node and the time of a violation.
 pub fn violation(run: &Run, judgement: &Judgement) -> String {
     let name = judgement.guarantee.name();
-    let at = judgement
-        .finding
-        .as_ref()
-        .map(|finding| (run.clock.text(finding.at_us), &finding.node));
+    let at = judgement.finding.as_ref().map(|finding| (run.clock.text(finding.at_us), &finding.node));
     match at {
         Some((at, Some(node))) => format!("{node} breaks the guarantee “{name}” at {at}."),
         Some((at, None)) => format!("The guarantee “{name}” is broken at {at}."),

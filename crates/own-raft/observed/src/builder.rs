@@ -29,10 +29,9 @@ impl fmt::Display for TooLarge {
                 f,
                 "The lines name more than {NODES_MAX} nodes. Open the files of one cluster, or correct the pattern for nodes."
             ),
-            TooLarge::Events => write!(
-                f,
-                "The files have more than {EVENTS_MAX} events. Cut them to the time that matters."
-            ),
+            TooLarge::Events => {
+                write!(f, "The files have more than {EVENTS_MAX} events. Cut them to the time that matters.")
+            }
         }
     }
 }
@@ -103,14 +102,7 @@ impl Builder {
 
     /// Adds an event, and returns it for further changes.
     pub fn push(&mut self, at_us: i64, line: Line, node: Option<Node>, term: Option<u64>, kind: Kind) -> &mut Event {
-        self.run.events.push_mut(Event {
-            at_us,
-            line,
-            node,
-            term,
-            is_inferred: false,
-            kind,
-        })
+        self.run.events.push_mut(Event { at_us, line, node, term, is_inferred: false, kind })
     }
 
     /// Adds the events of another run. Nodes with the same id are the same.
@@ -179,11 +171,7 @@ impl Builder {
             event.visit_nodes(|node| *node = renumbered[node.index()]);
         }
         let nodes = kept.into_iter().map(|old| nodes[old].clone()).collect();
-        let mut run = Run {
-            nodes,
-            events,
-            ..self.run
-        };
+        let mut run = Run { nodes, events, ..self.run };
         run.find_span();
         Ok(run)
     }

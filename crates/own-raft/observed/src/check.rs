@@ -78,16 +78,10 @@ pub fn judge(run: &Run) -> Vec<Judgement> {
 
 /// Returns where progress stops, if the tester of the run has said so.
 pub fn stall(run: &Run) -> Option<Stall> {
-    run.events
-        .iter()
-        .enumerate()
-        .find_map(|(position, event)| match &event.kind {
-            Kind::Stall(text) => Some(Stall {
-                text: text.to_string(),
-                finding: findings::finding(run, &[position]),
-            }),
-            _ => None,
-        })
+    run.events.iter().enumerate().find_map(|(position, event)| match &event.kind {
+        Kind::Stall(text) => Some(Stall { text: text.to_string(), finding: findings::finding(run, &[position]) }),
+        _ => None,
+    })
 }
 
 fn check_events(run: &Run) -> Findings<'_> {
@@ -123,13 +117,7 @@ fn check_history(run: &Run, first: usize, events: &[Event], findings: &mut Findi
         if is_elected {
             life.elected = Some(position);
         }
-        let step = Step {
-            position,
-            event,
-            node,
-            nodes: &nodes,
-            lives: &lives,
-        };
+        let step = Step { position, event, node, nodes: &nodes, lives: &lives };
         elections.check(&step, findings);
         deliveries.check(&step, findings);
         logs.check(&step, &dropped, findings);

@@ -36,18 +36,12 @@ impl Clock {
             }
         }
         let clock = if is_date { Clock::wall(0) } else { Clock::Seconds };
-        (
-            clock,
-            ((seconds * 1e6).round() as i64).clamp(-Clock::US_MAX, Clock::US_MAX),
-        )
+        (clock, ((seconds * 1e6).round() as i64).clamp(-Clock::US_MAX, Clock::US_MAX))
     }
 
     /// Returns the clock of a time zone.
     pub fn wall(zone_s: i32) -> Clock {
-        Clock::Wall {
-            zone_s,
-            shows_day: false,
-        }
+        Clock::Wall { zone_s, shows_day: false }
     }
 
     /// Returns the same clock for a run between these instants.

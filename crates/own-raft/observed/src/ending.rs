@@ -71,20 +71,11 @@ impl Ending {
                     && !run.evidence.is_guessed
                     && run.events.iter().all(|it| matches!(it.kind, Kind::Note(_))) =>
             {
-                vec![format!(
-                    "These are lines of {name}, without an election.",
-                    name = run.format
-                )]
+                vec![format!("These are lines of {name}, without an election.", name = run.format)]
             }
             (None, None) => {
-                let worst = details
-                    .first()
-                    .filter(|_| !run.evidence.is_guessed)
-                    .map(|it| it.text.clone());
-                worst
-                    .into_iter()
-                    .chain(["These files show no leader.".to_owned()])
-                    .collect()
+                let worst = details.first().filter(|_| !run.evidence.is_guessed).map(|it| it.text.clone());
+                worst.into_iter().chain(["These files show no leader.".to_owned()]).collect()
             }
         };
         sentences.extend(reset.map(|reset| {
@@ -144,9 +135,7 @@ fn without_leader(run: &Run, state: &Leadership<'_>, lost: usize) -> Vec<String>
 /// Returns what the lines cannot tell, and whose log would.
 fn gap(run: &Run, state: &Leadership<'_>) -> Option<String> {
     let speakers = BTreeSet::from_iter(run.events.iter().filter_map(|event| event.node));
-    let silent = (0..run.nodes.len() as u32)
-        .map(Node)
-        .filter(|node| !speakers.contains(node));
+    let silent = (0..run.nodes.len() as u32).map(Node).filter(|node| !speakers.contains(node));
     let silent: Vec<&str> = silent.take(ASKED_MAX).map(|node| run.name(node)).collect();
     let unknown = match (&state.last, state.lost) {
         (Some(Leader::Named(named)), None) => {

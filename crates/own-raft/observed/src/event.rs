@@ -275,15 +275,7 @@ pub struct Message {
 impl Message {
     /// Returns a message of which nothing else is known.
     pub fn new(peer: Node, kind: MessageKind, term: Option<u64>) -> Message {
-        Message {
-            peer,
-            kind,
-            term,
-            id: None,
-            is_ok: None,
-            previous: None,
-            entry_terms: Vec::new(),
-        }
+        Message { peer, kind, term, id: None, is_ok: None, previous: None, entry_terms: Vec::new() }
     }
 }
 

@@ -224,10 +224,7 @@ impl Reader {
                 if run.clock == Clock::Order {
                     run.clock = clock;
                     run.events.iter_mut().for_each(|event| event.at_us = at_us);
-                    let moments = run
-                        .calls
-                        .iter_mut()
-                        .flat_map(|call| call.ended.iter_mut().chain([&mut call.began]));
+                    let moments = run.calls.iter_mut().flat_map(|call| call.ended.iter_mut().chain([&mut call.began]));
                     moments.for_each(|moment| moment.at_us = at_us);
                     self.latest_us.clear();
                 }
@@ -259,10 +256,7 @@ impl Reader {
             }
             return Ok(());
         }
-        let operation = match (
-            record.f.as_deref().ok_or("f")?,
-            value.and_then(Value::as_array).map(Vec::as_slice),
-        ) {
+        let operation = match (record.f.as_deref().ok_or("f")?, value.and_then(Value::as_array).map(Vec::as_slice)) {
             ("read", _) => Operation::Read(None),
             ("write", _) => Operation::Write(text_of(value, builder)),
             ("cas", Some([from, to])) => Operation::Cas(text_of(Some(from), builder), text_of(Some(to), builder)),
@@ -290,10 +284,7 @@ impl Reader {
         let run = &mut self.builder.run;
         run.format = NAME;
         // Lines that were sorted by client are not in the order of their times.
-        let moments = run
-            .calls
-            .iter()
-            .flat_map(|call| call.ended.into_iter().chain([call.began]));
+        let moments = run.calls.iter().flat_map(|call| call.ended.into_iter().chain([call.began]));
         let mut moments: Vec<Moment> = moments.collect();
         moments.sort_unstable_by_key(|moment| moment.order);
         let is_in_order = self.files_with_calls.len() <= 1 && moments.is_sorted_by_key(|moment| moment.at_us);
@@ -315,9 +306,7 @@ fn text_of(value: Option<&Value>, builder: &mut Builder) -> Option<Text> {
     let mut value = value.filter(|value| !value.is_null())?.clone();
     // Two nodes can write the keys of one command in different orders.
     value.sort_all_objects();
-    if let Some(whole) = value
-        .as_f64()
-        .filter(|number| value.is_f64() && number.fract() == 0.0 && number.abs() < 1e15)
+    if let Some(whole) = value.as_f64().filter(|number| value.is_f64() && number.fract() == 0.0 && number.abs() < 1e15)
     {
         value = (whole as i64).into();
     }
@@ -357,10 +346,7 @@ fn message(record: &Record, peer: &Option<Value>, builder: &mut Builder) -> Opti
         term: record.message_term,
         id: record.id,
         is_ok: record.ok,
-        previous: previous.map(|(index, term)| Position {
-            term,
-            index: index.saturating_sub(1),
-        }),
+        previous: previous.map(|(index, term)| Position { term, index: index.saturating_sub(1) }),
         entry_terms: record.entry_terms.clone().unwrap_or_default(),
     }))
 }

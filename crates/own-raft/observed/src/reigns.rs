@@ -118,9 +118,7 @@ pub fn reigns(run: &Run) -> Vec<Reign> {
         let (earlier, later) = spans.split_at_mut(number);
         let reign = &mut later[0];
         let first = earlier.last().map_or(0, |old| old.event + 1);
-        let is_new_history = run.events[first..reign.event]
-            .iter()
-            .any(|event| event.kind == Kind::Reset);
+        let is_new_history = run.events[first..reign.event].iter().any(|event| event.kind == Kind::Reset);
         let mut since_us = reign.from_us;
         match earlier.last_mut().filter(|_| !is_new_history) {
             Some(old) => {
@@ -145,10 +143,7 @@ pub fn reigns(run: &Run) -> Vec<Reign> {
 
 /// Reports whether a node without a log may have led in the time without a leader before `new`. `by_node` has the events of each node.
 fn may_hide_leader(run: &Run, by_node: &[Vec<usize>], old: &Reign, new: &Reign) -> bool {
-    let has_term_between = old
-        .term
-        .zip(new.term)
-        .is_none_or(|(old, new)| new > old.saturating_add(1));
+    let has_term_between = old.term.zip(new.term).is_none_or(|(old, new)| new > old.saturating_add(1));
     let lacks_log = by_node.len() == 1 || by_node.iter().any(Vec::is_empty);
     let Some(leaderless) = new.leaderless.filter(|_| has_term_between && lacks_log) else {
         return false;
@@ -176,21 +171,14 @@ fn may_hide_leader(run: &Run, by_node: &[Vec<usize>], old: &Reign, new: &Reign) 
 
 /// Returns what is known of the time before the first leader: its own lines may say from whom it has taken over.
 fn first_reason(run: &Run, reign: &Reign) -> (String, Option<usize>) {
-    let recent = (0..reign.event)
-        .rev()
-        .take_while(|position| reign.from_us - run.events[*position].at_us <= CAUSE_US);
-    let handover = recent
-        .filter(|position| run.events[*position].node == Some(reign.node))
-        .find_map(|position| {
-            let Kind::Cause(Cause::TakesOverFrom(old)) = run.events[position].kind else {
-                return None;
-            };
-            let name = run.name(old);
-            Some((
-                format!("{name} handed the leadership over to {}.", run.name(reign.node)),
-                Some(position),
-            ))
-        });
+    let recent = (0..reign.event).rev().take_while(|position| reign.from_us - run.events[*position].at_us <= CAUSE_US);
+    let handover = recent.filter(|position| run.events[*position].node == Some(reign.node)).find_map(|position| {
+        let Kind::Cause(Cause::TakesOverFrom(old)) = run.events[position].kind else {
+            return None;
+        };
+        let name = run.name(old);
+        Some((format!("{name} handed the leadership over to {}.", run.name(reign.node)), Some(position)))
+    });
     handover.unwrap_or_else(|| ("This is the first leader that the files show.".to_owned(), None))
 }
 
@@ -198,11 +186,7 @@ fn first_reason(run: &Run, reign: &Reign) -> (String, Option<usize>) {
 pub(crate) fn end_of_last(run: &Run, last: &Reign) -> (String, Option<usize>) {
     let own = Vec::from_iter((0..run.events.len()).filter(|position| run.events[*position].node == Some(last.node)));
     // The end of the lines takes the place of the next election.
-    let mut end = Reign {
-        event: run.events.len(),
-        from_us: run.span().1,
-        ..last.clone()
-    };
+    let mut end = Reign { event: run.events.len(), from_us: run.span().1, ..last.clone() };
     explain(run, &mut last.clone(), &own, &mut end);
     (end.reason, end.reason_event)
 }
@@ -279,9 +263,7 @@ fn explain(run: &Run, old: &mut Reign, own: &[usize], new: &mut Reign) {
     let last = before.last().copied().unwrap_or(0).max(old.event);
     // A message shows only that the leader has stepped down before.
     let has_own_end = has_stepped_down && ended.is_some_and(|ended| !run.events[ended].is_inferred);
-    let mut as_leader = before[before.partition_point(|position| *position < old.event)..]
-        .iter()
-        .copied();
+    let mut as_leader = before[before.partition_point(|position| *position < old.event)..].iter().copied();
     let has_stopped = has_stepped_down && ended.is_some_and(|ended| run.events[ended].kind == Kind::Stop);
     let is_shutdown = |position: &usize| run.events[*position].kind == Trouble::Shutdown.into();
     let shutdown = as_leader.find(|position| (is_silent || has_stopped) && is_shutdown(position));
@@ -290,13 +272,7 @@ fn explain(run: &Run, old: &mut Reign, own: &[usize], new: &mut Reign) {
         let is_recent = |position: &usize| {
             has_own_end && old.until_us - run.events[*position].at_us <= CAUSE_US && !is_start(*position)
         };
-        before
-            .iter()
-            .rev()
-            .take(CAUSE_EVENTS)
-            .copied()
-            .take_while(is_recent)
-            .find(is_shutdown)
+        before.iter().rev().take(CAUSE_EVENTS).copied().take_while(is_recent).find(is_shutdown)
     });
     let is_exact = has_own_end || shutdown.is_some();
     let from_us = if has_own_end {
@@ -310,10 +286,7 @@ fn explain(run: &Run, old: &mut Reign, own: &[usize], new: &mut Reign) {
     if is_silent {
         old.until_us = from_us;
     }
-    let leaderless = Leaderless {
-        us: new.from_us - from_us,
-        is_exact,
-    };
+    let leaderless = Leaderless { us: new.from_us - from_us, is_exact };
     new.leaderless = Some(leaderless).filter(|it| run.clock != Clock::Order && it.us > 0);
     let end = ended.filter(|_| has_stepped_down);
     let (reason, event) = match handover(run, old, after, new).or_else(|| stated_cause(run, old, end, new)) {
@@ -323,10 +296,9 @@ fn explain(run: &Run, old: &mut Reign, own: &[usize], new: &mut Reign) {
             (format!("{name} was shut down as the leader, at {at}."), shutdown)
         }
         None if has_stopped => (format!("{name} has stopped as the leader."), end),
-        None if let Some(term) = end.and_then(|end| learned_term(&run.events[end], old)) => (
-            format!("{name} stepped down, because it learned of the higher term {term}."),
-            end,
-        ),
+        None if let Some(term) = end.and_then(|end| learned_term(&run.events[end], old)) => {
+            (format!("{name} stepped down, because it learned of the higher term {term}."), end)
+        }
         None if has_stepped_down => (format!("{name} stepped down, and its lines do not say why."), end),
         None if own.is_empty() => (format!("The log of the previous leader, {name}, is missing."), None),
         None if is_silent => {
@@ -339,31 +311,20 @@ fn explain(run: &Run, old: &mut Reign, own: &[usize], new: &mut Reign) {
                     );
                     (text, *start)
                 }
-                None => (
-                    format!("{name} fell silent, and no recognised line says why: its last one is at {since}."),
-                    last,
-                ),
+                None => {
+                    (format!("{name} fell silent, and no recognised line says why: its last one is at {since}."), last)
+                }
             };
             // If nobody has missed it, it may have restarted its Raft on purpose, as Vault does when it is set up.
             let is_missed = first_sign(&run.events[last..new.event], old.node, true).is_some();
-            (
-                if is_missed {
-                    text + " A crash leaves no line."
-                } else {
-                    text
-                },
-                Some(event),
-            )
+            (if is_missed { text + " A crash leaves no line." } else { text }, Some(event))
         }
         None if let Some(end) =
             ended.filter(|end| run.events[*end].at_us - new.from_us <= CLOCKS_US && !is_start(*end)) =>
         {
             (format!("{name} stepped down, and its lines do not say why."), Some(end))
         }
-        None => (
-            format!("{name} had not stepped down. The others elected a leader without it."),
-            None,
-        ),
+        None => (format!("{name} had not stepped down. The others elected a leader without it."), None),
     };
     (new.reason, new.reason_event) = (reason, event);
 }
@@ -410,9 +371,7 @@ fn first_sign(between: &[Event], leader: Node, is_silent: bool) -> Option<i64> {
 fn stated_cause(run: &Run, old: &Reign, ended: Option<usize>, new: &Reign) -> Option<(String, usize)> {
     let name = run.name(old.node);
     let end_us = ended.map_or(new.from_us, |ended| run.events[ended].at_us);
-    let recent = (old.event..new.event)
-        .rev()
-        .take_while(|position| run.events[*position].at_us >= end_us - CAUSE_US);
+    let recent = (old.event..new.event).rev().take_while(|position| run.events[*position].at_us >= end_us - CAUSE_US);
     let causes = recent.filter_map(|position| {
         let event = &run.events[position];
         let Kind::Cause(cause) = event.kind else { return None };
@@ -430,20 +389,14 @@ fn stated_cause(run: &Run, old: &Reign, ended: Option<usize>, new: &Reign) -> Op
         (_, Some(to)) => format!("{name} handed the leadership over to {}.", run.name(to)),
         (Cause::HigherTerm(from, term), _) => {
             let is_candidate = |event: &&Event| event.node == Some(from) && event.kind == Kind::Role(Role::Candidate);
-            let (tries, other) = (
-                run.events[old.event..position].iter().filter(is_candidate).count(),
-                run.name(from),
-            );
+            let (tries, other) = (run.events[old.event..position].iter().filter(is_candidate).count(), run.name(from));
             let mut text = format!("{name} stepped down, because {other} had the higher term {term}.");
             let is_cut = |event: &Event| {
                 event.node == Some(from)
                     && matches!(event.kind, Kind::Trouble(Trouble::Unreachable(peer), _) if peer == Some(old.node))
             };
             let earlier = run.events[old.event..position].iter().rev();
-            if earlier
-                .take_while(|event| event.at_us >= end_us - WARNINGS_US)
-                .any(is_cut)
-            {
+            if earlier.take_while(|event| event.at_us >= end_us - WARNINGS_US).any(is_cut) {
                 text += &format!(" Before that, {other} had lost its connection to {name}.");
             }
             let starters = run.events[old.event..position].iter();
@@ -468,10 +421,7 @@ fn stated_cause(run: &Run, old: &Reign, ended: Option<usize>, new: &Reign) -> Op
 
 fn warnings(run: &Run, between: std::ops::Range<usize>, since_us: i64) -> Vec<Warnings> {
     let mut groups: BTreeMap<_, Warnings> = BTreeMap::new();
-    for position in between
-        .rev()
-        .take_while(|position| run.events[*position].at_us >= since_us)
-    {
+    for position in between.rev().take_while(|position| run.events[*position].at_us >= since_us) {
         let event = &run.events[position];
         let what = match &event.kind {
             // These belong to the election itself.
@@ -480,10 +430,7 @@ fn warnings(run: &Run, between: std::ops::Range<usize>, since_us: i64) -> Vec<Wa
             Kind::Warning(text) | Kind::Fault(text) => Err(text),
             _ => continue,
         };
-        let group = groups.entry((event.node, what)).or_insert(Warnings {
-            event: position,
-            count: 0,
-        });
+        let group = groups.entry((event.node, what)).or_insert(Warnings { event: position, count: 0 });
         (group.event, group.count) = (position, group.count + 1);
     }
     let mut groups: Vec<Warnings> = groups.into_values().collect();

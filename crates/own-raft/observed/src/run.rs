@@ -69,9 +69,7 @@ impl Run {
     pub fn find_span(&mut self) {
         let ends = [self.events.first(), self.events.last()].into_iter().flatten();
         let moments = self.calls.iter().flat_map(|call| [Some(call.began), call.ended]);
-        let times = ends
-            .map(|event| event.at_us)
-            .chain(moments.flatten().map(|it| it.at_us));
+        let times = ends.map(|event| event.at_us).chain(moments.flatten().map(|it| it.at_us));
         let widen = |span: Option<(i64, i64)>, at: i64| Some(span.map_or((at, at), |(a, b)| (a.min(at), b.max(at))));
         self.span = times.fold(None, widen).unwrap_or_default();
         self.clock = self.clock.spanning(self.span);

@@ -58,12 +58,7 @@ impl NodeState {
         match &event.kind {
             Kind::Start { .. } => (self.is_down, self.role, self.commit) = (false, Some(Role::Follower), None),
             Kind::Stop => (self.is_down, self.role) = (true, None),
-            Kind::Wipe => {
-                *self = NodeState {
-                    is_down: self.is_down,
-                    ..NodeState::default()
-                }
-            }
+            Kind::Wipe => *self = NodeState { is_down: self.is_down, ..NodeState::default() },
             Kind::Role(role) => {
                 (self.is_down, self.role) = (false, Some(*role));
                 if *role == Role::Leader {
@@ -89,11 +84,7 @@ impl NodeState {
                 return dropped;
             }
             Kind::Snapshot(last) => {
-                while self
-                    .log
-                    .first_key_value()
-                    .is_some_and(|(index, _)| *index <= last.index)
-                {
+                while self.log.first_key_value().is_some_and(|(index, _)| *index <= last.index) {
                     self.log.pop_first();
                 }
                 (self.snapshot, self.last) = (Some(*last), self.last.max(Some(last.index)));
@@ -109,19 +100,13 @@ impl NodeState {
         self.last = Some(self.last.map_or(last, |old| old.min(last)));
         self.snapshot.take_if(|snapshot| snapshot.index >= index);
         let has_any = self.log.last_key_value().is_some_and(|(last, _)| *last >= index);
-        if has_any {
-            self.log.split_off(&index)
-        } else {
-            BTreeMap::new()
-        }
+        if has_any { self.log.split_off(&index) } else { BTreeMap::new() }
     }
 
     fn append(&mut self, position: usize, append: &Append) -> BTreeMap<u64, Sighting> {
         let mut dropped = BTreeMap::new();
-        let previous = append.previous_term.filter(|_| append.index > 1).map(|term| Entry {
-            term: Some(term),
-            command: None,
-        });
+        let previous =
+            append.previous_term.filter(|_| append.index > 1).map(|term| Entry { term: Some(term), command: None });
         let previous = previous.iter().map(|entry| (append.index - 1, entry));
         for (index, entry) in previous.chain((append.index..u64::MAX).zip(&append.entries)) {
             if self.log.get(&index).is_some_and(|(old, _)| old.differs_from(entry)) {
@@ -150,10 +135,7 @@ pub struct Cursor {
 impl Cursor {
     /// Returns a cursor that skips the first `count` events, which end with a reset.
     pub(crate) fn at_reset(run: &Run, count: usize) -> Cursor {
-        Cursor {
-            nodes: vec![NodeState::default(); run.nodes.len()],
-            applied: count,
-        }
+        Cursor { nodes: vec![NodeState::default(); run.nodes.len()], applied: count }
     }
 
     /// Returns the nodes after the first `count` events. Use a cursor for one run only.

@@ -42,11 +42,7 @@ fn both_checkers_agree() {
                 1 => (Operation::Cas(text(old), text(Some(new))), Some(old), Some(new)),
                 _ => (Operation::Write(text(Some(new))), None, Some(new)),
             };
-            let moment = |order: u32| Moment {
-                at_us: order.into(),
-                line: Line::default(),
-                order,
-            };
+            let moment = |order: u32| Moment { at_us: order.into(), line: Line::default(), order };
             builder.run.calls.push(Call {
                 client: "c".into(),
                 server: None,
@@ -66,19 +62,8 @@ fn both_checkers_agree() {
         }
         let is_linearizable = porcupine_rs::check_operations(&operations);
         let judgements = observed::judge(&builder.finish().unwrap());
-        let ours = judgements
-            .iter()
-            .find(|it| it.guarantee == Guarantee::Linearizable)
-            .unwrap();
-        assert_eq!(
-            ours.verdict,
-            if is_linearizable {
-                Verdict::Held
-            } else {
-                Verdict::Broken
-            },
-            "seed {seed}"
-        );
+        let ours = judgements.iter().find(|it| it.guarantee == Guarantee::Linearizable).unwrap();
+        assert_eq!(ours.verdict, if is_linearizable { Verdict::Held } else { Verdict::Broken }, "seed {seed}");
         counts[usize::from(is_linearizable)] += 1;
     }
     assert!(counts.iter().all(|count| *count > 500), "{counts:?}");

@@ -38,15 +38,9 @@ const MARKS: [(Option<Level>, &[&str]); 4] = [
 
 /// Finds all marks. `.1` has the level of each.
 static ANY_MARK: LazyLock<(AhoCorasick, Vec<Option<Level>>)> = LazyLock::new(|| {
-    let all = || {
-        MARKS
-            .iter()
-            .flat_map(|(level, marks)| marks.iter().map(move |mark| (*level, *mark)))
-    };
+    let all = || MARKS.iter().flat_map(|(level, marks)| marks.iter().map(move |mark| (*level, *mark)));
     let mut builder = AhoCorasick::builder();
-    builder
-        .kind(Some(AhoCorasickKind::DFA))
-        .match_kind(MatchKind::LeftmostLongest);
+    builder.kind(Some(AhoCorasickKind::DFA)).match_kind(MatchKind::LeftmostLongest);
     let searcher = builder.build(all().map(|(_, mark)| mark)).expect("the marks are short");
     (searcher, all().map(|(level, _)| level).collect())
 });
@@ -114,14 +108,7 @@ pub(crate) struct Complaints(HashMap<(Level, String), Complaint>);
 impl Complaints {
     /// Adds the next line of a log.
     pub(crate) fn add(&mut self, (level, text): (Level, String), file: &str, line: Line, at_us: Option<i64>) {
-        let complaint = Complaint {
-            level,
-            count: 1,
-            files: vec![file.to_owned()],
-            line,
-            at_us,
-            text,
-        };
+        let complaint = Complaint { level, count: 1, files: vec![file.to_owned()], line, at_us, text };
         self.merge((level, shape(&complaint.text)), complaint);
     }
 
@@ -168,10 +155,7 @@ pub(crate) fn add_to_runs(runs: &mut [Run], files: &Files, numbers: &[u32], time
     for (position, run) in runs.iter().enumerate() {
         let mut firsts: BTreeMap<u32, Line> = BTreeMap::new();
         for line in run.events.iter().map(|event| event.line) {
-            firsts
-                .entry(line.file)
-                .and_modify(|first| *first = line.min(*first))
-                .or_insert(line);
+            firsts.entry(line.file).and_modify(|first| *first = line.min(*first)).or_insert(line);
         }
         starts.extend(firsts.into_values().map(|line| (line, position)));
     }
@@ -187,9 +171,7 @@ pub(crate) fn add_to_runs(runs: &mut [Run], files: &Files, numbers: &[u32], time
                 None if runs.len() == 1 && complaint.0 == Level::Panic && text.starts_with(&complaint.1) => 0,
                 None => continue,
             };
-            let at_us = start
-                .filter(|_| runs[owner].clock != Clock::Order)
-                .and_then(|_| time_of(text));
+            let at_us = start.filter(|_| runs[owner].clock != Clock::Order).and_then(|_| time_of(text));
             found.entry(owner).or_default().add(complaint, &name, at(number), at_us);
         }
     }

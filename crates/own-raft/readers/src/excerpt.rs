@@ -52,29 +52,19 @@ pub fn excerpt(files: &Files, patterns: Option<&Patterns>) -> Files {
     for mask in [Mask::Dots, Mask::Filler] {
         let with = |hidden: &[bool]| {
             let chosen = masks.iter().zip(hidden);
-            chosen
-                .map(|(earlier, is_hidden)| if *is_hidden { mask } else { *earlier })
-                .collect::<Vec<_>>()
+            chosen.map(|(earlier, is_hidden)| if *is_hidden { mask } else { *earlier }).collect::<Vec<_>>()
         };
-        let open: Vec<_> = (0..masks.len())
-            .filter(|slot| masks[*slot] == Mask::None && !slots.has_only(*slot, &shown))
-            .collect();
+        let open: Vec<_> =
+            (0..masks.len()).filter(|slot| masks[*slot] == Mask::None && !slots.has_only(*slot, &shown)).collect();
         let in_sample = spare(masks.len(), &open, |hidden| {
             Outline::of(&sample_slots.masked(&sample, &with(hidden)), patterns) == of_sample
         });
         let open: Vec<_> = open.into_iter().filter(|slot| in_sample[*slot]).collect();
-        masks = with(&spare(masks.len(), &open, |hidden| {
-            is_same(&slots.masked(&parts, &with(hidden)))
-        }));
+        masks = with(&spare(masks.len(), &open, |hidden| is_same(&slots.masked(&parts, &with(hidden)))));
     }
 
     let mut reduced = slots.masked(&parts, &masks);
-    let rules = patterns.map(|patterns| {
-        patterns
-            .text()
-            .lines()
-            .filter(|line| !line.trim_start().starts_with('#'))
-    });
+    let rules = patterns.map(|patterns| patterns.text().lines().filter(|line| !line.trim_start().starts_with('#')));
     reduced.patterns = rules.map(|lines| lines.flat_map(|line| [line, "\n"]).collect());
     reduced.is_excerpt = true;
     reduced
@@ -145,9 +135,7 @@ fn without_unused_names<'a>(parts: Vec<Part<'a>>, is_same: impl Fn(&Files) -> bo
         renamed
     };
     let unused: Vec<usize> = (0..parts.len()).filter(|part| !parts[*part].has_events).collect();
-    renamed(&spare(parts.len(), &unused, |is_hidden| {
-        is_same(&unmasked(&renamed(is_hidden)))
-    }))
+    renamed(&spare(parts.len(), &unused, |is_hidden| is_same(&unmasked(&renamed(is_hidden)))))
 }
 
 /// Returns which of `count` things can be left out together. It tries the `candidates` all at once, and then by halves.

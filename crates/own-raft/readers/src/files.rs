@@ -27,13 +27,7 @@ const BUNDLE: &[u8] = b"FTQL";
 const BUNDLE_VERSION: u8 = 1;
 const GZIP: &[u8] = b"\x1f\x8b";
 /// The first bytes of zip, xz, zstd, bzip2 and 7z.
-const ARCHIVES: [&[u8]; 5] = [
-    b"PK\x03\x04",
-    b"\xfd7zXZ",
-    b"\x28\xb5\x2f\xfd",
-    b"BZh91AY",
-    b"7z\xbc\xaf",
-];
+const ARCHIVES: [&[u8]; 5] = [b"PK\x03\x04", b"\xfd7zXZ", b"\x28\xb5\x2f\xfd", b"BZh91AY", b"7z\xbc\xaf"];
 /// The number of bytes from which the encoding of a file is guessed.
 const SAMPLE_BYTES: usize = 4_096;
 
@@ -51,11 +45,7 @@ impl File {
     fn new(name: &str, text: String) -> File {
         let ends = text.match_indices('\n').map(|(at, _)| at + 1);
         let starts = [0].into_iter().chain(ends).filter(|at| *at < text.len());
-        File {
-            name: name.to_owned(),
-            starts: starts.map(|at| at as u32).collect(),
-            text,
-        }
+        File { name: name.to_owned(), starts: starts.map(|at| at as u32).collect(), text }
     }
 
     /// Returns the whole text.
@@ -71,10 +61,7 @@ impl File {
     /// Returns a line by its number, from 1.
     pub fn line(&self, number: u32) -> Option<&str> {
         let start = *self.starts.get(number.checked_sub(1)? as usize)? as usize;
-        let end = self
-            .starts
-            .get(number as usize)
-            .map_or(self.text.len(), |end| *end as usize);
+        let end = self.starts.get(number as usize).map_or(self.text.len(), |end| *end as usize);
         Some(self.text[start..end].trim_end_matches('\n'))
     }
 
@@ -99,24 +86,15 @@ impl File {
         const ENDINGS_MIN: usize = 6;
         let width = self.text.lines().map(str::len).max()?;
         let longest = || self.text.lines().filter(|line| line.len() == width);
-        let ending = |line: &str| -> String {
-            line.chars()
-                .rev()
-                .take(8)
-                .filter(|it| !it.is_ascii_hexdigit())
-                .collect()
-        };
+        let ending =
+            |line: &str| -> String { line.chars().rev().take(8).filter(|it| !it.is_ascii_hexdigit()).collect() };
         let endings: BTreeSet<String> = longest().take(1_000).map(ending).collect();
         (endings.len() >= ENDINGS_MIN && longest().count() * 5 > self.starts.len()).then_some(width)
     }
 
     /// Reports whether the lines are in the order that `sort` gives, by their bytes or by their letters and digits.
     pub(crate) fn is_sorted(&self) -> bool {
-        let letters = |line| {
-            str::bytes(line)
-                .filter(u8::is_ascii_alphanumeric)
-                .map(|it| it.to_ascii_lowercase())
-        };
+        let letters = |line| str::bytes(line).filter(u8::is_ascii_alphanumeric).map(|it| it.to_ascii_lowercase());
         self.text.lines().is_sorted() || self.text.lines().is_sorted_by(|a, b| letters(a).le(letters(b)))
     }
 
@@ -184,10 +162,7 @@ impl Files {
         } else if let Some(twin) = self.all.iter_mut().find(|file| !text.is_empty() && file.text == text) {
             // The copy has the longer name, as in `n1 (1).log`.
             let mut copy = name.to_owned();
-            if twin
-                .name
-                .starts_with(name.rsplit_once('.').map_or(name, |(stem, _)| stem))
-            {
+            if twin.name.starts_with(name.rsplit_once('.').map_or(name, |(stem, _)| stem)) {
                 std::mem::swap(&mut copy, &mut twin.name);
             }
             self.notices.push(Notice::Twice(&copy).text());
@@ -258,10 +233,7 @@ fn output_of_go_test(text: &str) -> Option<String> {
         output: String,
     }
     let output = |line: &str| Some(serde_json::from_str::<TestEvent>(line).ok()?.output);
-    text.lines()
-        .take(20)
-        .filter(|line| line.starts_with("{\"Time\":"))
-        .find_map(output)?;
+    text.lines().take(20).filter(|line| line.starts_with("{\"Time\":")).find_map(output)?;
     let line = |line: &str| output(line).map_or_else(|| line.to_owned(), |it| it.trim_end().replace('\n', " ")) + "\n";
     text_of(text.lines().map(line).collect::<String>().into_bytes())
 }
@@ -315,12 +287,7 @@ pub fn text_of(bytes: Vec<u8>) -> Option<String> {
         Regex::new(r"(?-u)\x1b\[[0-?]*[ -/]*[@-~]|\x00+|\xef\xbb\xbf|\r+\n").expect("the expression is valid")
     });
     let mut bytes = from_utf16(&bytes).map_or(bytes, String::into_bytes);
-    let sample: Vec<u8> = bytes
-        .iter()
-        .copied()
-        .skip_while(|byte| *byte == 0)
-        .take(SAMPLE_BYTES)
-        .collect();
+    let sample: Vec<u8> = bytes.iter().copied().skip_while(|byte| *byte == 0).take(SAMPLE_BYTES).collect();
     let is_control = |byte: &&u8| **byte < b' ' && !b"\t\n\r\x0c\x1b".contains(byte);
     if sample.iter().filter(is_control).count() * 20 > sample.len() {
         return None;
@@ -333,10 +300,7 @@ pub fn text_of(bytes: Vec<u8>) -> Option<String> {
             end = noise.end() - usize::from(noise.as_bytes().ends_with(b"\n"));
         }
         clean.extend_from_slice(&bytes[end..]);
-        clean
-            .iter_mut()
-            .filter(|byte| **byte == b'\r')
-            .for_each(|byte| *byte = b'\n');
+        clean.iter_mut().filter(|byte| **byte == b'\r').for_each(|byte| *byte = b'\n');
         bytes = clean;
     }
     let text = typography::plain(String::from_utf8_lossy_owned(bytes));
@@ -348,12 +312,7 @@ fn from_utf16(bytes: &[u8]) -> Option<String> {
     let (pairs, _) = bytes.as_chunks::<2>();
     let sample = &pairs[..pairs.len().min(SAMPLE_BYTES)];
     let is_high = |side: usize| {
-        sample
-            .iter()
-            .filter(|pair| pair[side] == 0 && pair[1 - side] != 0)
-            .count()
-            * 4
-            > sample.len() * 3
+        sample.iter().filter(|pair| pair[side] == 0 && pair[1 - side] != 0).count() * 4 > sample.len() * 3
     };
     let decode: fn(&[u8]) -> String = match pairs.first()? {
         [0xff, 0xfe] => String::from_utf16le_lossy,

@@ -25,16 +25,8 @@ pub(crate) struct Format {
 
 /// The formats, in the order of their runs. A further one needs a row here, and a file with its reader.
 pub(crate) const FORMATS: &[Format] = &[
-    Format {
-        name: None,
-        recognises: published::recognises,
-        read: published::read,
-    },
-    Format {
-        name: None,
-        recognises: etcd_trace::recognises,
-        read: etcd_trace::read,
-    },
+    Format { name: None, recognises: published::recognises, read: published::read },
+    Format { name: None, recognises: etcd_trace::recognises, read: etcd_trace::read },
     Format {
         name: Some("Jepsen"),
         recognises: jepsen::recognises,

@@ -29,15 +29,7 @@ const TWO_COMMANDS: &str = "committed values do not match";
 
 /// Finds a part of each line of the tester. One such search is much faster than one for each part, and most lines have none.
 static ANY_PART: LazyLock<AhoCorasick> = LazyLock::new(|| {
-    let others = [
-        TWO_LEADERS,
-        TWO_COMMANDS,
-        "PASS",
-        "FAIL",
-        "ok  \t",
-        "config.go:",
-        "test.go:",
-    ];
+    let others = [TWO_LEADERS, TWO_COMMANDS, "PASS", "FAIL", "ok  \t", "config.go:", "test.go:"];
     let parts = FAILURES.into_iter().chain(STARTS).chain(others);
     let searcher = AhoCorasick::builder().kind(Some(AhoCorasickKind::DFA)).build(parts);
     searcher.expect("the parts are short")
@@ -59,9 +51,7 @@ pub(crate) fn may_be_remark(message: &str) -> bool {
 
 /// Reports whether a text is the output of tests. All nodes of a test print into the same file.
 pub(crate) fn has_tests(text: &str) -> bool {
-    ["Test (", "=== RUN", "--- FAIL", "... Passed"]
-        .iter()
-        .any(|it| text.contains(it))
+    ["Test (", "=== RUN", "--- FAIL", "... Passed"].iter().any(|it| text.contains(it))
 }
 
 /// Reports whether a text has a test of the course.
@@ -77,16 +67,7 @@ pub(crate) fn lacks_debug_lines(text: &str) -> bool {
 
 /// Reports whether a line is from Go itself or from the tester, such as a frame of a stack.
 pub(crate) fn is_of_no_node(line: &str) -> bool {
-    let starts = [
-        "goroutine ",
-        "created by ",
-        "exit status ",
-        "FAIL\t",
-        "\t/",
-        "\tTest",
-        "labgob ",
-        PASSED,
-    ];
+    let starts = ["goroutine ", "created by ", "exit status ", "FAIL\t", "\t/", "\tTest", "labgob ", PASSED];
     let is_frame =
         line.contains(".(*") && line.ends_with(')') || ["(0x", "({0x", " +0x"].iter().any(|it| line.contains(it));
     is_frame || starts.iter().any(|start| line.starts_with(start)) || recognise(line).is_some()

@@ -18,11 +18,7 @@ pub(crate) fn short_names(files: &Files, which: &[u32]) -> Vec<String> {
     while paths.iter().all(|path| path.len() > 1 && path[0] == paths[0][0]) && !paths.is_empty() {
         paths.iter_mut().for_each(|path| drop(path.drain(..1)));
     }
-    while paths
-        .iter()
-        .all(|path| path.len() > 1 && path.last() == paths[0].last())
-        && !paths.is_empty()
-    {
+    while paths.iter().all(|path| path.len() > 1 && path.last() == paths[0].last()) && !paths.is_empty() {
         paths.iter_mut().for_each(|path| path.truncate(path.len() - 1));
     }
     paths.iter().map(|path| path.join("/")).collect()

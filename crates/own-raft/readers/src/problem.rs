@@ -41,21 +41,18 @@ impl fmt::Display for Problem {
                 "The files have more than {} MB of text. Cut them to the time that matters.",
                 most / 1_000_000
             ),
-            Problem::TooManyFiles(most) => write!(
-                f,
-                "These are more than {most} files. Open only the logs of one cluster."
-            ),
+            Problem::TooManyFiles(most) => {
+                write!(f, "These are more than {most} files. Open only the logs of one cluster.")
+            }
             Problem::TooLarge(limit) => limit.fmt(f),
-            Problem::Packed(name) => write!(
-                f,
-                "“{name}” is an archive. Unpack it first: only a single file in .gz is unpacked here."
-            ),
+            Problem::Packed(name) => {
+                write!(f, "“{name}” is an archive. Unpack it first: only a single file in .gz is unpacked here.")
+            }
             Problem::Binary(name) => write!(f, "“{name}” is not a text file."),
             Problem::Damaged(name) => write!(f, "“{name}” is incomplete or damaged. Copy it again."),
-            Problem::Version(name, version) => write!(
-                f,
-                "“{name}” has version {version} of its format. It needs a later FTQueue."
-            ),
+            Problem::Version(name, version) => {
+                write!(f, "“{name}” has version {version} of its format. It needs a later FTQueue.")
+            }
             Problem::Pattern(line, why) => write!(f, "Line {line} of the patterns is wrong. {why}"),
             Problem::Cancelled => f.write_str("The reading was cancelled."),
         }

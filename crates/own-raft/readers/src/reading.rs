@@ -60,18 +60,10 @@ pub fn read(
     };
     let formats: Vec<Format> = files.all.iter().map(|file| format_of(file.text())).collect();
     let of = |wanted: Format| -> Vec<u32> {
-        (0..)
-            .zip(&formats)
-            .filter(|(_, it)| **it == wanted)
-            .map(|(file, _)| file)
-            .collect()
+        (0..).zip(&formats).filter(|(_, it)| **it == wanted).map(|(file, _)| file).collect()
     };
     let titles = short_names(files, &Vec::from_iter(0..formats.len() as u32));
-    let scan = &mut Scan {
-        files,
-        goes_on: &mut goes_on,
-        bytes_done: 0,
-    };
+    let scan = &mut Scan { files, goes_on: &mut goes_on, bytes_done: 0 };
     let mut runs = servers::read(scan, &of(Format::Server))?;
     for (row, format) in FORMATS.iter().enumerate() {
         runs.extend((format.read)(scan, &of(Format::Row(row)), &titles)?);
@@ -84,11 +76,7 @@ pub fn read(
         _ => None,
     });
     // The other files are probably from the same system.
-    let others = if declined.is_some() {
-        Vec::new()
-    } else {
-        of(Format::Other)
-    };
+    let others = if declined.is_some() { Vec::new() } else { of(Format::Other) };
     let patterns = patterns.or_else(|| {
         (is_guessing && (declined.is_some() || !others.is_empty())).then(|| patterns::guess(files, &others))
     });
@@ -96,11 +84,7 @@ pub fn read(
         runs.extend(patterns::read(scan, &others, patterns)?);
     }
     let mut notices = files.notices.clone();
-    notices.extend(
-        runs.iter()
-            .filter(|run| is_empty(run))
-            .flat_map(|run| run.notices.clone()),
-    );
+    notices.extend(runs.iter().filter(|run| is_empty(run)).flat_map(|run| run.notices.clone()));
     runs.retain(|run| !is_empty(run));
     let time_of = |line: &str| Some(patterns.as_ref()?.time(line)?.1.at_us);
     complaints::add_to_runs(&mut runs, files, &others, time_of);
@@ -113,8 +97,7 @@ pub fn read(
             .chain(run.calls.iter().map(|call| call.began.line))
             .chain(run.complaints.first().map(|it| it.line));
         lines.for_each(|line| is_used[line.file as usize] = true);
-        run.notices
-            .extend((run.clock == Clock::Order).then(|| Notice::NoTimes.text()));
+        run.notices.extend((run.clock == Clock::Order).then(|| Notice::NoTimes.text()));
     }
     let declined = declined.map(|system| Notice::Declined(system).text());
     if runs.is_empty() {
@@ -123,17 +106,8 @@ pub fn read(
     } else {
         notices.extend(declined.clone());
         let unused = files.all.iter().zip(is_used).filter(|(_, is_used)| !is_used);
-        notices.extend(
-            unused
-                .take(UNRECOGNISED_MAX)
-                .map(|(file, _)| Notice::Unrecognised(&file.name).text()),
-        );
+        notices.extend(unused.take(UNRECOGNISED_MAX).map(|(file, _)| Notice::Unrecognised(&file.name).text()));
     }
     let has_patterns = runs.is_empty() || runs.iter().any(|run| run.format == patterns::FORMAT);
-    Ok(Reading {
-        runs,
-        notices,
-        declined,
-        patterns: patterns.filter(|_| has_patterns),
-    })
+    Ok(Reading { runs, notices, declined, patterns: patterns.filter(|_| has_patterns) })
 }

@@ -98,15 +98,8 @@ impl BadLines {
 pub(crate) fn drop_if_cut(builder: &mut Builder, first: usize) {
     let (earlier, last) = builder.run.events.split_at(first);
     let is_doubtful = last.iter().any(|event| {
-        let known = earlier
-            .iter()
-            .rev()
-            .filter(|it| it.node == event.node)
-            .find_map(|it| it.term);
-        let has_number = matches!(
-            event.kind,
-            Kind::Append(_) | Kind::Apply(..) | Kind::Commit(_) | Kind::Led(..)
-        );
+        let known = earlier.iter().rev().filter(|it| it.node == event.node).find_map(|it| it.term);
+        let has_number = matches!(event.kind, Kind::Append(_) | Kind::Apply(..) | Kind::Commit(_) | Kind::Led(..));
         has_number || event.term.is_some_and(|term| Some(term) < known)
     });
     if is_doubtful {

@@ -30,13 +30,7 @@ pub(crate) use systems::{declined, recognises};
 use times::Times;
 
 /// The systems that are read. A further one needs a row here, and a file with its reader.
-const READERS: &[Reader] = &[
-    etcd::READER,
-    hashicorp::READER,
-    tikv::READER,
-    kraft::READER,
-    nats::READER,
-];
+const READERS: &[Reader] = &[etcd::READER, hashicorp::READER, tikv::READER, kraft::READER, nats::READER];
 
 /// The most notices of a run about unknown sentences.
 const UNREAD_MAX: usize = 5;
@@ -88,9 +82,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
                 if complaint.0 == Level::Panic {
                     has_panicked = true;
                     // A store of TiKV has thousands of regions.
-                    for (_, cluster) in clusters
-                        .iter_mut()
-                        .filter(|((_, group), _)| !matches!(group, Group::Region(_)))
+                    for (_, cluster) in clusters.iter_mut().filter(|((_, group), _)| !matches!(group, Group::Region(_)))
                     {
                         cluster.stop(newest, tag, at_us.unwrap_or(step_us(line)), line);
                     }
@@ -101,13 +93,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
             let mut note_unread = || {
                 // The stack of a panic has many such words.
                 if left < END_LINES && !is_quoted && !has_panicked && may_concern_leader(whole) {
-                    unread.insert(
-                        newest,
-                        (
-                            line,
-                            Notice::UnreadEnd(&file.name, line.number, shortened(whole)).text(),
-                        ),
-                    );
+                    unread.insert(newest, (line, Notice::UnreadEnd(&file.name, line.number, shortened(whole)).text()));
                 }
             };
             let Some(Found { system, phrase, at }) = found else {
@@ -137,9 +123,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
             } else if reader.name == tikv::READER.name {
                 regions.entry((newest, tag)).or_default().insert(group);
             }
-            let cluster = clusters
-                .entry((system, group))
-                .or_insert_with(|| Cluster::new(reader.name, group));
+            let cluster = clusters.entry((system, group)).or_insert_with(|| Cluster::new(reader.name, group));
             let first = cluster.begin_line(newest, tag, time);
             if (reader.read)(&sentence, cluster).is_none() && cluster.builder.run.events.len() == first {
                 note_unread();
@@ -147,10 +131,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
             if file.may_be_cut(line.number) {
                 drop_if_cut(&mut cluster.builder, first);
             }
-            if cluster.builder.run.events[first..]
-                .iter()
-                .any(|it| matches!(it.kind, Kind::Role(_) | Kind::Names(..)))
-            {
+            if cluster.builder.run.events[first..].iter().any(|it| matches!(it.kind, Kind::Role(_) | Kind::Names(..))) {
                 unread.remove(&newest);
                 has_panicked = false;
             }
@@ -179,22 +160,15 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32]) -> Result<Vec<Run>, Probl
     for (run, shifts) in &mut runs {
         let files = BTreeSet::from_iter(run.events.iter().map(|event| event.line.file));
         let own_logs = log_of.iter().filter(|(part, _)| is_alone || files.contains(part));
-        let shared = of_logs
-            .entry(own_logs.map(|(_, log)| *log).collect())
-            .or_insert_with_key(|logs| {
-                let mut all = Complaints::default();
-                logs.iter()
-                    .filter_map(|log| complaints.get(log))
-                    .for_each(|it| all.absorb(it));
-                all.sorted().into()
-            });
+        let shared = of_logs.entry(own_logs.map(|(_, log)| *log).collect()).or_insert_with_key(|logs| {
+            let mut all = Complaints::default();
+            logs.iter().filter_map(|log| complaints.get(log)).for_each(|it| all.absorb(it));
+            all.sorted().into()
+        });
         run.complaints = shared.clone();
         move_complaints(run, shifts, scan, &log_of);
-        let own = unread
-            .values()
-            .filter(|(line, _)| is_alone || files.contains(&line.file));
-        run.notices
-            .extend(own.take(UNREAD_MAX).map(|(_, notice)| notice.clone()));
+        let own = unread.values().filter(|(line, _)| is_alone || files.contains(&line.file));
+        run.notices.extend(own.take(UNREAD_MAX).map(|(_, notice)| notice.clone()));
     }
     Ok(runs.into_iter().map(|(run, _)| run).collect())
 }
@@ -216,9 +190,7 @@ fn move_complaints(run: &mut Run, shifts: &Shifts, scan: &Scan<'_>, log_of: &BTr
         let nearest = neighbours.into_iter().flatten().find(|((other, _), _)| *other == own.0);
         let shift_us = nearest.map_or(0, |(_, us)| *us);
         Complaint {
-            at_us: complaint
-                .at_us
-                .map(|at_us| at_us.saturating_add(shift_us).min(Clock::US_MAX)),
+            at_us: complaint.at_us.map(|at_us| at_us.saturating_add(shift_us).min(Clock::US_MAX)),
             ..complaint.clone()
         }
     });
@@ -275,21 +247,12 @@ fn tag_of(text: &str) -> &str {
         return pod.split(['/', ']']).next().unwrap_or_default();
     }
     let head = text.split_ascii_whitespace().take(4);
-    if let Some((host, _)) = head
-        .clone()
-        .zip(head.skip(1))
-        .find(|(host, next)| is_date(next) && is_host(host))
-    {
+    if let Some((host, _)) = head.clone().zip(head.skip(1)).find(|(host, next)| is_date(next) && is_host(host)) {
         return host;
     }
     let is_syslog = first.len() == 3 && second.is_some_and(|day| day.len() <= 2 && word(day) == day);
-    let (host, unit) = if is_syslog {
-        (words.nth(1), words.next())
-    } else {
-        (second, words.next())
-    };
-    host.filter(|_| unit.is_some_and(|unit| unit.ends_with("]:") && !unit.starts_with('[')))
-        .unwrap_or_default()
+    let (host, unit) = if is_syslog { (words.nth(1), words.next()) } else { (second, words.next()) };
+    host.filter(|_| unit.is_some_and(|unit| unit.ends_with("]:") && !unit.starts_with('['))).unwrap_or_default()
 }
 
 fn is_date(word: &str) -> bool {

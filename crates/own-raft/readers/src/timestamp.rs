@@ -18,12 +18,8 @@ const MONTHS: &str = "JanFebMarAprMayJunJulAugSepOctNovDec";
 /// The year of a date without one. It has a 29 February.
 const ANY_YEAR: i32 = 2000;
 
-static TIMESTAMP: LazyLock<Regex> = LazyLock::new(|| {
-    RegexBuilder::new(EXPRESSION)
-        .unicode(false)
-        .build()
-        .expect("the expression is valid")
-});
+static TIMESTAMP: LazyLock<Regex> =
+    LazyLock::new(|| RegexBuilder::new(EXPRESSION).unicode(false).build().expect("the expression is valid"));
 
 /// The end of a time that has a zone.
 static ZONED: LazyLock<Regex> = LazyLock::new(|| {
@@ -46,26 +42,15 @@ impl Timestamp {
     pub(crate) fn of_seconds(seconds: f64) -> Timestamp {
         let (clock, at_us) = Clock::of_seconds(seconds);
         let is_coarse = false;
-        Timestamp {
-            clock,
-            at_us,
-            is_coarse,
-        }
+        Timestamp { clock, at_us, is_coarse }
     }
 
     /// Returns the same time of day nearest to another time, if this one has no date.
     pub(crate) fn with_date_of(self, other: Timestamp) -> Timestamp {
         const DAY_US: i64 = 86_400_000_000;
         let lacks_date = parse("12:00:00").is_some_and(|noon| (self.at_us - noon.at_us).abs() <= DAY_US);
-        let days = if lacks_date {
-            (other.at_us - self.at_us + DAY_US / 2).div_euclid(DAY_US)
-        } else {
-            0
-        };
-        Timestamp {
-            at_us: self.at_us + days * DAY_US,
-            ..self
-        }
+        let days = if lacks_date { (other.at_us - self.at_us + DAY_US / 2).div_euclid(DAY_US) } else { 0 };
+        Timestamp { at_us: self.at_us + days * DAY_US, ..self }
     }
 
     /// Returns the year, if the line has written one.
@@ -105,25 +90,19 @@ impl Timestamp {
     /// Reads a time of day with its date, or else a number of seconds.
     pub(crate) fn of_text(text: &str) -> Option<Timestamp> {
         let seconds = || text.parse().ok().filter(|seconds: &f64| seconds.is_finite());
-        first(text)
-            .map(|(_, time)| time)
-            .or_else(|| seconds().map(Timestamp::of_seconds))
+        first(text).map(|(_, time)| time).or_else(|| seconds().map(Timestamp::of_seconds))
     }
 }
 
 /// Returns the first time in a line, and where it stands.
 pub(crate) fn first(line: &str) -> Option<(Range<usize>, Timestamp)> {
-    TIMESTAMP
-        .find_iter(line)
-        .find_map(|found| Some((found.range(), parse(found.as_str())?)))
+    TIMESTAMP.find_iter(line).find_map(|found| Some((found.range(), parse(found.as_str())?)))
 }
 
 /// Returns the zones of the times in a line, as they are written. This is much faster than to read the times.
 pub(crate) fn zones(line: &str) -> impl Iterator<Item = &str> {
     let is_of_time = |sign: char| sign.is_ascii_digit() || [':', '.', ','].contains(&sign);
-    ZONED
-        .find_iter(line)
-        .map(move |found| found.as_str().trim_start_matches(is_of_time))
+    ZONED.find_iter(line).map(move |found| found.as_str().trim_start_matches(is_of_time))
 }
 
 /// How a time is written. This tells the time of a prefix from that of a program.
@@ -158,20 +137,12 @@ impl Written {
             has_date: !date.is_empty(),
             has_zone: time.contains(['Z', '+', '-']),
         };
-        Some(Written {
-            time: parse(found.as_str())?,
-            form: Some(form),
-            start: found.start(),
-        })
+        Some(Written { time: parse(found.as_str())?, form: Some(form), start: found.start() })
     }
 
     fn of_seconds(text: &str, start: usize) -> Option<Written> {
         let time = Timestamp::of_seconds(text.parse().ok()?);
-        Some(Written {
-            time,
-            form: None,
-            start,
-        })
+        Some(Written { time, form: None, start })
     }
 
     /// Reads the value of a key of JSON, which may be inside a JSON text.
@@ -191,9 +162,7 @@ impl Written {
 pub(crate) fn innermost(line: &str, position: usize) -> Option<Written> {
     let head = &line[..position];
     let begins_object = |key_start: &str| {
-        let mut objects = head
-            .match_indices('{')
-            .map(|(at, _)| head[at + 1..].trim_start_matches('\\'));
+        let mut objects = head.match_indices('{').map(|(at, _)| head[at + 1..].trim_start_matches('\\'));
         objects.any(|object| object.starts_with(key_start))
     };
     let of_zap = || begins_object("\"").then(|| Written::of_key(line, "\"ts"))?;
@@ -221,29 +190,16 @@ fn parse(text: &str) -> Option<Timestamp> {
         [] => (ANY_YEAR, 1, 1),
         [b'0'..=b'9', ..] => (date[..4].parse().ok()?, number(date, 5..7)?, number(date, 8..10)?),
         [_, b'0'..=b'9', _, _, _, _] => (ANY_YEAR, number(date, 1..3)?, number(date, 3..5)?),
-        [_, b'0'..=b'9', ..] => (
-            2000 + i32::from(number(date, 1..3)?),
-            number(date, 3..5)?,
-            number(date, 5..7)?,
-        ),
-        _ => (
-            ANY_YEAR,
-            MONTHS.find(&date[..3])? as u8 / 3 + 1,
-            date[3..].trim().parse().ok()?,
-        ),
+        [_, b'0'..=b'9', ..] => (2000 + i32::from(number(date, 1..3)?), number(date, 3..5)?, number(date, 5..7)?),
+        _ => (ANY_YEAR, MONTHS.find(&date[..3])? as u8 / 3 + 1, date[3..].trim().parse().ok()?),
     };
     let day = Date::from_calendar_date(year, Month::try_from(month).ok()?, day).ok()?;
-    let local = day
-        .with_hms(number(time, 0..2)?, number(time, 3..5)?, number(time, 6..8)?.min(59))
-        .ok()?;
+    let local = day.with_hms(number(time, 0..2)?, number(time, 3..5)?, number(time, 6..8)?.min(59)).ok()?;
     let (fraction, zone) = time[8..].split_at(time[8..].find(['Z', ' ', '+', '-']).unwrap_or(time.len() - 8));
     let digits = fraction.bytes().skip(1).chain([b'0'; 6]).take(6);
     let micros = digits.fold(0, |micros, digit| micros * 10 + i64::from(digit - b'0'));
     let zone = zone.trim_start();
-    let zone_s = match (
-        number(zone, 1..3),
-        zone.len().checked_sub(2).and_then(|at| number(zone, at..zone.len())),
-    ) {
+    let zone_s = match (number(zone, 1..3), zone.len().checked_sub(2).and_then(|at| number(zone, at..zone.len()))) {
         (Some(hours), Some(minutes)) => i32::from(hours) * 3_600 + i32::from(minutes) * 60,
         _ => 0,
     };
@@ -270,10 +226,7 @@ mod tests {
             ("2024-02-29T05:00:00,5-0700 [INFO] X", 500_000),
             ("I240229 12:00:00.000007 394 raft.go:7 X", 7),
             (r#"{"level":"info","ts":1709208000.5,"msg":"X"#, 500_000),
-            (
-                r#"Mar 01 03:04:05 host etcd[7]: {"ts":"2024-02-29T12:00:00.123456789Z","msg":"X"#,
-                123_456,
-            ),
+            (r#"Mar 01 03:04:05 host etcd[7]: {"ts":"2024-02-29T12:00:00.123456789Z","msg":"X"#, 123_456),
             (r#"{"msg":"X","ts":"2024-02-29T12:00:02Z"}"#, 2_000_000),
             (
                 r#"Feb 29 12:00:00 host vault[7]: {"@level":"info","@message":"X","@timestamp":"2024-02-29T12:00:00.25Z"}"#,

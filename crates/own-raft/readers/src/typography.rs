@@ -27,9 +27,7 @@ pub(crate) fn unquoted(text: String) -> String {
         return text;
     }
     let lines = text.split_inclusive('\n');
-    lines
-        .map(|line| line.strip_prefix("> ").unwrap_or_else(|| line.trim_start_matches('>')))
-        .collect()
+    lines.map(|line| line.strip_prefix("> ").unwrap_or_else(|| line.trim_start_matches('>'))).collect()
 }
 
 /// Returns the text without the indentation that all its lines share, as those of a code block do.

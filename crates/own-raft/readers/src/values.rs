@@ -7,9 +7,7 @@ pub(crate) fn after<'a>(text: &'a str, marker: &str) -> Option<&'a str> {
 
 /// Returns the letters and digits at the start of a text.
 pub(crate) fn word(text: &str) -> &str {
-    &text[..text
-        .find(|letter: char| !letter.is_ascii_alphanumeric())
-        .unwrap_or(text.len())]
+    &text[..text.find(|letter: char| !letter.is_ascii_alphanumeric()).unwrap_or(text.len())]
 }
 
 /// Returns the number that follows `marker`.
@@ -24,31 +22,15 @@ pub(crate) fn field<'a>(text: &'a str, key: &str) -> Option<&'a str> {
         let is_whole = !text[..at].ends_with(|letter: char| letter.is_alphanumeric() || "_-".contains(letter));
         let rest = &text[at + key.len()..];
         let unquoted = rest.trim_start_matches(QUOTES);
-        let in_json = || {
-            unquoted
-                .strip_prefix(':')
-                .filter(|_| unquoted.len() < rest.len())
-                .map(str::trim_start)
-        };
-        let value = unquoted
-            .strip_prefix('=')
-            .or_else(in_json)
-            .filter(|_| is_whole)?
-            .trim_start_matches(QUOTES);
+        let in_json = || unquoted.strip_prefix(':').filter(|_| unquoted.len() < rest.len()).map(str::trim_start);
+        let value = unquoted.strip_prefix('=').or_else(in_json).filter(|_| is_whole)?.trim_start_matches(QUOTES);
         Some(&value[..value.find([' ', '"', '\\', ',', ']', '}']).unwrap_or(value.len())])
     })
 }
 
 /// Returns the microseconds of a duration at the start of a text, as Go writes it: `1m2.5s`.
 pub(crate) fn duration_us(mut text: &str) -> Option<i64> {
-    const UNITS: [(&str, f64); 6] = [
-        ("ns", 1e-3),
-        ("µs", 1.0),
-        ("ms", 1e3),
-        ("s", 1e6),
-        ("m", 6e7),
-        ("h", 3.6e9),
-    ];
+    const UNITS: [(&str, f64); 6] = [("ns", 1e-3), ("µs", 1.0), ("ms", 1e3), ("s", 1e6), ("m", 6e7), ("h", 3.6e9)];
     let parts = std::iter::from_fn(|| {
         let (number, rest) = text.split_at(text.find(|sign: char| !sign.is_ascii_digit() && sign != '.')?);
         let (unit, us) = UNITS.into_iter().find(|(unit, _)| rest.starts_with(unit))?;

@@ -43,10 +43,7 @@ impl Child {
         let (program, arguments) = command.split_first().ok_or(io::ErrorKind::NotFound)?;
         let mut command = Command::new(program);
         command.args(arguments);
-        command
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
+        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut group = ProcessGroup::start(&mut command, MARK)?;
         let process = &mut group.leader;
         let pipes = (process.stdin.take(), process.stdout.take(), process.stderr.take());
@@ -56,15 +53,10 @@ impl Child {
             unreachable!("all three are pipes");
         };
         let send_log = send.clone();
+        thread::Builder::new()
+            .spawn(move || waiting.iter().try_for_each(|line| stdin.write_all((line + "\n").as_bytes())))?;
         thread::Builder::new().spawn(move || {
-            waiting
-                .iter()
-                .try_for_each(|line| stdin.write_all((line + "\n").as_bytes()))
-        })?;
-        thread::Builder::new().spawn(move || {
-            each_line(stdout, |line, is_whole| {
-                send(if is_whole { Output::Line(line) } else { Output::Endless })
-            })
+            each_line(stdout, |line, is_whole| send(if is_whole { Output::Line(line) } else { Output::Endless }))
         })?;
         thread::Builder::new().spawn(move || {
             each_line(stderr, |line, _| send_log(Output::Log(line)));
@@ -92,11 +84,7 @@ impl Child {
 /// Calls `goes_on` with each line, and with whether it is within the limit.
 fn each_line(pipe: impl Read, goes_on: impl Fn(String, bool) -> bool) {
     let (mut pipe, mut line) = (BufReader::new(pipe), Vec::new());
-    while (&mut pipe)
-        .take(LINE_BYTES_MAX)
-        .read_until(b'\n', &mut line)
-        .is_ok_and(|length| length > 0)
-    {
+    while (&mut pipe).take(LINE_BYTES_MAX).read_until(b'\n', &mut line).is_ok_and(|length| length > 0) {
         let is_whole = (line.len() as u64) < LINE_BYTES_MAX;
         if !goes_on(String::from_utf8_lossy(&line).trim_end().to_owned(), is_whole) {
             return;

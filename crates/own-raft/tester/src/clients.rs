@@ -113,11 +113,7 @@ fn client_name(client: usize) -> String {
 
 impl Clients {
     pub(crate) fn new(options: &Options) -> Clients {
-        let regular = if options.rate > 0.0 {
-            options.clients.max(2 * options.nodes)
-        } else {
-            0
-        };
+        let regular = if options.rate > 0.0 { options.clients.max(2 * options.nodes) } else { 0 };
         Clients {
             all: (0..regular).map(|_| Client::default()).collect(),
             regular,
@@ -161,11 +157,7 @@ impl Clients {
         let (mut records, mut calls) = (Vec::new(), Vec::new());
         for number in 0..self.all.len() {
             let client = &self.all[number];
-            if client
-                .open
-                .as_ref()
-                .is_some_and(|open| now_us >= open.began_us + self.timeout_us)
-            {
+            if client.open.as_ref().is_some_and(|open| now_us >= open.began_us + self.timeout_us) {
                 records.extend(self.end(number, now_us, Outcome::Unknown, None, None));
             } else if client.open.is_none() && now_us >= client.next_us && number < self.regular && !self.is_quiet {
                 let key = client.calls % KEYS;
@@ -199,13 +191,7 @@ impl Clients {
             Request::Write => ("write", json!({ "value": new }), Some(json!(new))),
         };
         (body["type"], body["msg_id"], body["key"]) = (json!(r#type), json!(client.calls), json!(key));
-        client.open = Some(Open {
-            node,
-            r#type,
-            key,
-            value: new,
-            began_us: now_us,
-        });
+        client.open = Some(Open { node, r#type, key, value: new, began_us: now_us });
         let (client, node) = (client_name(number), name(node));
         let record = Record {
             to: Some(node.as_str().into()),
@@ -230,19 +216,14 @@ impl Clients {
         let get = |field| body.get(field).unwrap_or(&Value::Null);
         let answered = || {
             let number = client.strip_prefix('c')?.parse::<usize>().ok()?.checked_sub(1)?;
-            let client = self
-                .all
-                .get(number)
-                .filter(|client| *get("in_reply_to") == client.calls)?;
+            let client = self.all.get(number).filter(|client| *get("in_reply_to") == client.calls)?;
             Some((number, client.open.as_ref()?.r#type))
         };
         let Some((number, r#type)) = answered() else {
             return Ok(None);
         };
-        let error = (get("type") == "error").then(|| ErrorAnswer {
-            code: get("code").clone(),
-            text: get("text").clone(),
-        });
+        let error =
+            (get("type") == "error").then(|| ErrorAnswer { code: get("code").clone(), text: get("text").clone() });
         let (outcome, value) = if get("type").as_str().and_then(|it| it.strip_suffix("_ok")) == Some(r#type) {
             // Some programs keep their values as text.
             let number_in_text = get("value").as_str().and_then(|text| text.parse::<u64>().ok());
@@ -270,32 +251,13 @@ impl Clients {
         value: Option<Value>,
         error: Option<ErrorAnswer>,
     ) -> Option<Record> {
-        let Open {
-            r#type,
-            key,
-            value: written,
-            began_us,
-            node,
-        } = self.all[number].open.take()?;
+        let Open { r#type, key, value: written, began_us, node } = self.all[number].open.take()?;
         self.all[number].next_us = now_us + self.random.random_range(0..=2 * self.pause_us);
         let (is_read, is_ok) = (r#type == "read", outcome == Outcome::Ok);
         if is_ok && !is_read && key < KEYS {
             self.latest[key] = written;
         }
-        self.ended.push(Ended {
-            node,
-            r#type,
-            key,
-            value: written,
-            is_read,
-            is_ok,
-            error,
-            began_us,
-        });
-        Some(Record {
-            outcome: Some(outcome),
-            value,
-            ..Record::new(now_us, &client_name(number), "return")
-        })
+        self.ended.push(Ended { node, r#type, key, value: written, is_read, is_ok, error, began_us });
+        Some(Record { outcome: Some(outcome), value, ..Record::new(now_us, &client_name(number), "return") })
     }
 }

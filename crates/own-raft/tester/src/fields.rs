@@ -8,47 +8,14 @@ use serde_json::{Map, Value};
 /// Each field of the paper, and the names that programs give it: in lower case, without `_` and `-`.
 /// An earlier name counts before a later one.
 const NAMES: [(&str, &[&str]); 13] = [
-    (
-        "term",
-        &[
-            "term",
-            "termid",
-            "currentterm",
-            "curterm",
-            "leaderterm",
-            "candidateterm",
-            "followerterm",
-            "replyterm",
-        ],
-    ),
+    ("term", &["term", "termid", "currentterm", "curterm", "leaderterm", "candidateterm", "followerterm", "replyterm"]),
     ("last_log_index", &["lastlogindex", "lastlogidx", "lastindex"]),
     ("last_log_term", &["lastlogterm", "lastterm"]),
     ("vote_granted", &["votegranted", "granted", "votegrant", "voted"]),
-    (
-        "prev_log_index",
-        &[
-            "prevlogindex",
-            "previouslogindex",
-            "prelogindex",
-            "prevlogidx",
-            "previndex",
-        ],
-    ),
-    (
-        "prev_log_term",
-        &["prevlogterm", "previouslogterm", "prelogterm", "prevterm"],
-    ),
+    ("prev_log_index", &["prevlogindex", "previouslogindex", "prelogindex", "prevlogidx", "previndex"]),
+    ("prev_log_term", &["prevlogterm", "previouslogterm", "prelogterm", "prevterm"]),
     ("entries", &["entries", "logentries", "logs"]),
-    (
-        "leader_commit",
-        &[
-            "leadercommit",
-            "leadercommitindex",
-            "commitindex",
-            "committedindex",
-            "commit",
-        ],
-    ),
+    ("leader_commit", &["leadercommit", "leadercommitindex", "commitindex", "committedindex", "commit"]),
     ("leader_id", &["leaderid"]),
     ("success", &["success"]),
     ("entry_term", &["term", "termid", "logterm"]),
@@ -101,25 +68,17 @@ pub(crate) struct Append {
 }
 
 fn plain(name: &str) -> String {
-    name.chars()
-        .filter(|letter| !"_-".contains(*letter))
-        .map(|letter| letter.to_ascii_lowercase())
-        .collect()
+    name.chars().filter(|letter| !"_-".contains(*letter)).map(|letter| letter.to_ascii_lowercase()).collect()
 }
 
 /// Reports whether a key is this plain name. In a long name, two neighbouring letters may be swapped.
 fn is_named(key: &str, name: &str) -> bool {
-    let letters = || {
-        key.bytes()
-            .filter(|it| !matches!(it, b'_' | b'-'))
-            .map(|it| it.to_ascii_lowercase())
-    };
+    let letters = || key.bytes().filter(|it| !matches!(it, b'_' | b'-')).map(|it| it.to_ascii_lowercase());
     if key.len() < name.len() || letters().count() != name.len() {
         return false;
     }
     let mut rest = letters().zip(name.bytes()).skip_while(|(a, b)| a == b);
-    rest.next()
-        .is_none_or(|(a, b)| name.len() > 8 && rest.next() == Some((b, a)) && rest.all(|(a, b)| a == b))
+    rest.next().is_none_or(|(a, b)| name.len() > 8 && rest.next() == Some((b, a)) && rest.all(|(a, b)| a == b))
 }
 
 fn is_of_snapshot(name: &str) -> bool {
@@ -159,12 +118,7 @@ impl Fields {
 
     fn get<'a>(&self, object: &'a Map<String, Value>, field: &str) -> Option<&'a Value> {
         let usual = NAMES.iter().find(|(name, _)| *name == field)?.1;
-        let find = |name: &str| {
-            object
-                .iter()
-                .find(|(key, _)| is_named(key, name))
-                .map(|(_, value)| value)
-        };
+        let find = |name: &str| object.iter().find(|(key, _)| is_named(key, name)).map(|(_, value)| value);
         // A request and its answer can have different names for the term.
         let own = self.own.get(field);
         let usual = usual.iter().copied().filter(|_| own.is_none() || field == "term");
@@ -184,16 +138,13 @@ impl Fields {
         let mut objects = [body].into_iter().chain(body.values().filter_map(Value::as_object));
         let rpc = objects.find_map(|object| self.rpc(object, r#type.contains("prevote")));
         // A snapshot names its last entry, as a request for a vote does.
-        let has_snapshot = is_of_snapshot(&r#type)
-            || body
-                .iter()
-                .any(|(key, value)| is_set(value) && is_of_snapshot(&plain(key)));
+        let has_snapshot =
+            is_of_snapshot(&r#type) || body.iter().any(|(key, value)| is_set(value) && is_of_snapshot(&plain(key)));
         let rpc = match rpc {
             Some(Rpc::RequestVote { .. }) if has_snapshot && !r#type.contains("vote") => None,
-            Some(Rpc::Append(append)) if has_snapshot => Some(Rpc::Append(Box::new(Append {
-                entries: None,
-                ..*append
-            }))),
+            Some(Rpc::Append(append)) if has_snapshot => {
+                Some(Rpc::Append(Box::new(Append { entries: None, ..*append })))
+            }
             rpc => rpc,
         };
         rpc.unwrap_or_else(|| match r#type.trim_end_matches("ok") {
@@ -213,21 +164,13 @@ impl Fields {
     fn rpc(&self, object: &Map<String, Value>, is_pre_vote: bool) -> Option<Rpc> {
         let number = |field| self.get(object, field)?.as_i64();
         let term_in = |field| number(field).map(|term| term.max(0) as u64);
-        let flag = |field| {
-            self.get(object, field)
-                .and_then(|it| it.as_bool().or(it.as_u64().map(|it| it > 0)))
-        };
+        let flag = |field| self.get(object, field).and_then(|it| it.as_bool().or(it.as_u64().map(|it| it > 0)));
         let (term, is_pre_vote) = (term_in("term")?, is_pre_vote || flag("pre_vote") == Some(true));
         let entries = self.get(object, "entries");
         // An answer can repeat the fields of its request, so answers come first.
         if let Some(is_ok) = flag("success").or(flag("vote_granted")) {
             let is_vote = flag("success").is_none();
-            Some(Rpc::Answer {
-                term,
-                is_ok,
-                is_vote,
-                is_pre_vote,
-            })
+            Some(Rpc::Answer { term, is_ok, is_vote, is_pre_vote })
         } else if entries.is_some() || number("prev_log_index").and(number("leader_commit")).is_some() {
             let previous_index = number("prev_log_index");
             let entries = match entries {
@@ -247,23 +190,15 @@ impl Fields {
             })))
         } else {
             let (last_index, last_term) = (number("last_log_index")?, term_in("last_log_term")?);
-            Some(Rpc::RequestVote {
-                term,
-                last_index,
-                last_term,
-                is_pre_vote,
-            })
+            Some(Rpc::RequestVote { term, last_index, last_term, is_pre_vote })
         }
     }
 
     /// Reads entries: objects with a term, or pairs of a command and a term.
     fn entries(&self, entries: &[Value], leader_term: u64, previous_index: i64) -> Option<Vec<RecordedEntry>> {
-        let first_index = entries.first().and_then(|entry| {
-            entry
-                .get("index")
-                .or(entry.get("Index").filter(|it| is_set(it)))?
-                .as_i64()
-        });
+        let first_index = entries
+            .first()
+            .and_then(|entry| entry.get("index").or(entry.get("Index").filter(|it| is_set(it)))?.as_i64());
         if first_index.is_some_and(|index| index.saturating_sub(1) != previous_index) {
             return None;
         }
@@ -278,14 +213,8 @@ impl Fields {
                 _ => return None,
             };
             let term = Some(term.as_u64().filter(|term| *term <= leader_term)?);
-            let simple = || {
-                self.get(entry.as_object()?, "entry_command")
-                    .filter(|it| it.is_number() || it.is_string())
-            };
-            Some(RecordedEntry {
-                term,
-                command: command.map(Value::from).or_else(|| simple().cloned()),
-            })
+            let simple = || self.get(entry.as_object()?, "entry_command").filter(|it| it.is_number() || it.is_string());
+            Some(RecordedEntry { term, command: command.map(Value::from).or_else(|| simple().cloned()) })
         };
         entries.iter().map(read).collect()
     }
@@ -297,11 +226,8 @@ fn summary(value: &Value, depth: usize) -> Option<String> {
     if !object.contains_key("key") {
         return object.values().find_map(|inner| summary(inner, depth - 1));
     }
-    let parts = ["type", "key", "value", "from", "to"]
-        .into_iter()
-        .filter_map(|field| object.get(field));
-    let words = parts
-        .filter(|part| !part.is_null())
-        .map(|part| part.as_str().map_or_else(|| part.to_string(), str::to_owned));
+    let parts = ["type", "key", "value", "from", "to"].into_iter().filter_map(|field| object.get(field));
+    let words =
+        parts.filter(|part| !part.is_null()).map(|part| part.as_str().map_or_else(|| part.to_string(), str::to_owned));
     Some(words.collect::<Vec<_>>().join(" "))
 }

@@ -64,19 +64,10 @@ impl Lab {
     pub fn find(folder: &Path, fields: Fields) -> Result<Lab, String> {
         let layout = Layout::find(folder)?;
         let scratch = TempDir::with_prefix("ftq-tap-").map_err(scratch_error)?;
-        let sockets = layout
-            .daemon()
-            .map(|_| TempDir::with_prefix_in("ftq-", "/tmp"))
-            .transpose()
-            .map_err(scratch_error)?;
+        let sockets =
+            layout.daemon().map(|_| TempDir::with_prefix_in("ftq-", "/tmp")).transpose().map_err(scratch_error)?;
         let overlay = layout.write_overlay(scratch.path(), sockets.as_ref().unwrap_or(&scratch).path())?;
-        Ok(Lab {
-            layout,
-            scratch,
-            _sockets: sockets,
-            overlay,
-            fields,
-        })
+        Ok(Lab { layout, scratch, _sockets: sockets, overlay, fields })
     }
 
     /// Returns the file with all that the latest `go test` has printed.
@@ -98,10 +89,7 @@ impl Lab {
         let (mut output, mut line, mut status) = (Output::default(), Vec::new(), None);
         let (folder, mut has_tests) = (self.layout.raft.display().to_string(), false);
         let has_succeeded = loop {
-            (&mut lines)
-                .take(LINE_BYTES_MAX)
-                .read_until(b'\n', &mut line)
-                .map_err(scratch_error)?;
+            (&mut lines).take(LINE_BYTES_MAX).read_until(b'\n', &mut line).map_err(scratch_error)?;
             let mut ended = Vec::new();
             if line.ends_with(b"\n") || line.len() as u64 >= LINE_BYTES_MAX {
                 ended = output.add(&String::from_utf8_lossy(&line), &folder);
@@ -120,9 +108,7 @@ impl Lab {
                 // A person who ends a test that hangs wants to know where.
                 let running = Vec::from_iter(output.interrupt("you have interrupted the test"));
                 return self
-                    .hand_out(&running, &mut |test| {
-                        test.filter(|it| it.hangs).is_none_or(|it| goes_on(Some(it)))
-                    })
+                    .hand_out(&running, &mut |test| test.filter(|it| it.hangs).is_none_or(|it| goes_on(Some(it))))
                     .map(drop);
             }
         };
@@ -153,10 +139,7 @@ impl Lab {
             return Ok(true);
         };
         let mut command = Command::new("go");
-        command
-            .args(["build", "-overlay"])
-            .arg(&self.overlay)
-            .args(self.race_flag(arguments));
+        command.args(["build", "-overlay"]).arg(&self.overlay).args(self.race_flag(arguments));
         command.arg("-o").arg(self.scratch.path().join(DAEMON)).arg(source);
         let mut go = self.start(command)?;
         while goes_on(None) {
@@ -175,10 +158,7 @@ impl Lab {
         command.args(["test", "-v", "-vet=off", "-count=1", "-parallel=1"]);
         // These override GOFLAGS.
         command.args(["-json=false", "-cover=false", "-overlay"]);
-        command
-            .arg(&self.overlay)
-            .args(self.race_flag(arguments))
-            .args(arguments);
+        command.arg(&self.overlay).args(self.race_flag(arguments)).args(arguments);
         command
     }
 
@@ -194,10 +174,7 @@ impl Lab {
             .env("FTQUEUE_LAB_DAEMON", self.scratch.path().join(DAEMON));
         // A killed Go leaves its work folder behind.
         command.env("GOTMPDIR", self.scratch.path());
-        command
-            .stdin(Stdio::null())
-            .stdout(output.try_clone().map_err(scratch_error)?)
-            .stderr(output);
+        command.stdin(Stdio::null()).stdout(output.try_clone().map_err(scratch_error)?).stderr(output);
         ProcessGroup::start(&mut command, "FTQUEUE_LAB").map_err(|error| match error.kind() {
             io::ErrorKind::NotFound => "Go is not installed, or `go` is not in PATH. ftq lab runs your own `go test`: install Go from https://go.dev/dl".to_owned(),
             _ => format!("go cannot be started: {error}"),
@@ -244,9 +221,7 @@ impl Lab {
 }
 
 fn refuse_what_hides_the_tap(arguments: &[OsString]) -> Result<(), String> {
-    let flags = arguments
-        .iter()
-        .filter_map(|it| Some(it.to_str()?.strip_prefix('-')?.trim_start_matches('-')));
+    let flags = arguments.iter().filter_map(|it| Some(it.to_str()?.strip_prefix('-')?.trim_start_matches('-')));
     for flag in flags.filter(|flag| !flag.ends_with("=false")) {
         if flag == "json" || flag.starts_with("json=") {
             return Err("ftq lab reads the plain output of go test. For JSON, put --json before the --".to_owned());

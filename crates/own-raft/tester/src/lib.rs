@@ -67,10 +67,5 @@ pub fn test(options: &Options, goes_on: &mut dyn FnMut(&str) -> bool) -> Result<
     if let Some(why @ (Problem::NoProgress { .. } | Problem::Hangs(..))) = &problem {
         session.add_stall(&mut records, matches!(why, Problem::NoProgress { .. }));
     }
-    Ok(Tested {
-        records,
-        problem,
-        warnings,
-        stderr: session.stderr,
-    })
+    Ok(Tested { records, problem, warnings, stderr: session.stderr })
 }

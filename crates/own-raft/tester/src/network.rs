@@ -91,26 +91,16 @@ impl Network {
     /// Returns a term in which two candidates have asked `count` nodes each for their votes, in vain so far.
     pub(crate) fn contested_term(&self, count: usize) -> Option<u64> {
         let mut requests: BTreeMap<(u64, usize), usize> = BTreeMap::new();
-        self.held
-            .iter()
-            .for_each(|(term, from, _)| *requests.entry((*term, *from)).or_default() += 1);
-        let terms: Vec<u64> = requests
-            .into_iter()
-            .filter(|(_, asked)| *asked >= count)
-            .map(|((term, _), _)| term)
-            .collect();
-        terms
-            .windows(2)
-            .rev()
-            .find(|pair| pair[0] == pair[1])
-            .map(|pair| pair[0])
+        self.held.iter().for_each(|(term, from, _)| *requests.entry((*term, *from)).or_default() += 1);
+        let terms: Vec<u64> =
+            requests.into_iter().filter(|(_, asked)| *asked >= count).map(|((term, _), _)| term).collect();
+        terms.windows(2).rev().find(|pair| pair[0] == pair[1]).map(|pair| pair[0])
     }
 
     /// Sends the held requests of a term now, and loses the others.
     pub(crate) fn release(&mut self, now_us: u64, term: u64) {
         let released = self.held.drain(..).filter(|(of, ..)| *of == term);
-        self.flights
-            .extend(released.map(|(.., flight)| ((now_us + self.latency_us, flight.position), flight)));
+        self.flights.extend(released.map(|(.., flight)| ((now_us + self.latency_us, flight.position), flight)));
     }
 
     /// Returns a message that has arrived by now.

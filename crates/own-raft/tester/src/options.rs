@@ -108,14 +108,8 @@ impl Fault {
         Fault::RepeatedVote,
     ];
     /// The faults that cut nodes off, and only lose messages.
-    pub const PARTITIONS: [Fault; 6] = [
-        Fault::Cut,
-        Fault::Lag,
-        Fault::OneVote,
-        Fault::Figure8,
-        Fault::StaleTail,
-        Fault::LongerLog,
-    ];
+    pub const PARTITIONS: [Fault; 6] =
+        [Fault::Cut, Fault::Lag, Fault::OneVote, Fault::Figure8, Fault::StaleTail, Fault::LongerLog];
 
     /// Returns its name in commands.
     pub fn name(self) -> &'static str {

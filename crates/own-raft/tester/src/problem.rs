@@ -76,21 +76,12 @@ impl fmt::Display for Problem {
                 f,
                 "{program} cannot be started: {why}. A program in this folder needs ./ before its name, and a script its interpreter, as in `ftq test -- python3 raft.py`"
             ),
-            Problem::NoInit {
-                node,
-                waited,
-                garbage: None,
-                ..
-            } => write!(
+            Problem::NoInit { node, waited, garbage: None, .. } => write!(
                 f,
                 "{node} has not answered `init` within {} s. A node must print `init_ok` as one line of JSON, and flush its standard output",
                 waited.as_secs()
             ),
-            Problem::NoInit {
-                node,
-                garbage: Some(line),
-                ..
-            } => write!(
+            Problem::NoInit { node, garbage: Some(line), .. } => write!(
                 f,
                 "{node} has not answered `init`, and prints lines that are no messages, such as {line:?}. Standard output is only for JSON with src, dest and body: print everything else on standard error"
             ),
@@ -98,10 +89,9 @@ impl fmt::Display for Problem {
                 f,
                 "{node} answers `{request}` with {answer}. The answer needs `src`, the client as `dest`, and a body with the type `{request}_ok` and the request's `msg_id` as `in_reply_to`"
             ),
-            Problem::Exited { node, status, .. } => write!(
-                f,
-                "{node} has exited ({status}). A node must run until its standard input ends"
-            ),
+            Problem::Exited { node, status, .. } => {
+                write!(f, "{node} has exited ({status}). A node must run until its standard input ends")
+            }
             Problem::Floods(node) => write!(
                 f,
                 "{node} floods its standard output, far beyond what a Raft needs. Look for a loop without a pause, or a line without an end"
@@ -111,9 +101,7 @@ impl fmt::Display for Problem {
                 "{node} hangs: it has written nothing for {} s, although it got messages. Look for a deadlock, or an output that is not flushed",
                 waited.as_secs()
             ),
-            Problem::NoProgress {
-                waited, after, error, ..
-            } => {
+            Problem::NoProgress { waited, after, error, .. } => {
                 write!(f, "no write has succeeded within {} s", waited.as_secs())?;
                 match after {
                     Some(fault) => write!(f, " after the fault `{fault}` had ended")?,
@@ -125,17 +113,8 @@ impl fmt::Display for Problem {
                 }
                 f.write_str(". If the program is only slow, use --patience")
             }
-            Problem::NeverServed {
-                operation,
-                waited,
-                error,
-                ..
-            } => {
-                write!(
-                    f,
-                    "no `{operation}` has succeeded within {} s, although there was no fault",
-                    waited.as_secs()
-                )?;
+            Problem::NeverServed { operation, waited, error, .. } => {
+                write!(f, "no `{operation}` has succeeded within {} s, although there was no fault", waited.as_secs())?;
                 match error {
                     Some(error) => write!(f, ". The last answer was the error {error}")?,
                     None => f.write_str(". The last call got no answer in time")?,

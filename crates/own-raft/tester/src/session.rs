@@ -108,25 +108,13 @@ impl<'a> Session<'a> {
         let all: Vec<String> = (0..self.options.nodes).map(name).collect();
         for node in nodes {
             let (sender, starts) = (self.sender.clone(), self.processes[node].starts + 1);
-            let child = Child::start(&self.options.command, move |output| {
-                sender.send((node, starts, output)).is_ok()
-            });
-            let program = || {
-                self.options
-                    .command
-                    .first()
-                    .map(|it| it.display().to_string())
-                    .unwrap_or_default()
-            };
+            let child = Child::start(&self.options.command, move |output| sender.send((node, starts, output)).is_ok());
+            let program = || self.options.command.first().map(|it| it.display().to_string()).unwrap_or_default();
             let child = child.map_err(|error| Problem::NotStarted(program(), error.to_string()))?;
             let body = json!({ "type": "init", "msg_id": 1, "node_id": name(node), "node_ids": all });
             child.send(self.line_of(json!({ "src": "c0", "dest": name(node), "body": body })));
             let child = Some(child);
-            self.processes[node] = Process {
-                child,
-                starts,
-                ..Process::default()
-            };
+            self.processes[node] = Process { child, starts, ..Process::default() };
             self.record(Record::new(self.now_us(), &name(node), "start"));
         }
         let waited = INIT_WITHIN.max(self.options.patience / 2);
@@ -135,12 +123,7 @@ impl<'a> Session<'a> {
             Some(node) => {
                 let last_words = self.processes[node].last_words.lines();
                 let (node, garbage) = (name(node), self.processes[node].garbage.clone());
-                Err(Problem::NoInit {
-                    node,
-                    waited,
-                    garbage,
-                    last_words,
-                })
+                Err(Problem::NoInit { node, waited, garbage, last_words })
             }
             None => Ok(()),
         }
@@ -260,11 +243,7 @@ impl<'a> Session<'a> {
                     let garbage = process.garbage.take().filter(|_| process.last_words.count == 0);
                     let last_words = process.last_words.lines().into_iter().chain(garbage).collect();
                     let (node, status) = (name(node), status.to_string());
-                    return Err(Problem::Exited {
-                        node,
-                        status,
-                        last_words,
-                    });
+                    return Err(Problem::Exited { node, status, last_words });
                 }
             } else if process.silent_since.is_some_and(|since| since.elapsed() > patience) {
                 return Err(Problem::Hangs(name(node), patience, process.last_words.lines()));
@@ -315,22 +294,13 @@ impl<'a> Session<'a> {
         } else {
             self.add_mistake(
                 "stderr",
-                format!(
-                    "lines on standard error beyond {} MB are not saved",
-                    BYTES_MAX / 1_000_000
-                ),
+                format!("lines on standard error beyond {} MB are not saved", BYTES_MAX / 1_000_000),
             );
         }
-        let (line, last_words) = (
-            line.chars().take(300).collect::<String>(),
-            &mut self.processes[node].last_words,
-        );
+        let (line, last_words) = (line.chars().take(300).collect::<String>(), &mut self.processes[node].last_words);
         last_words.add(&line);
         if last_words.count <= LOG_LINES_MAX {
-            self.record(Record {
-                text: Some(line),
-                ..Record::new(self.now_us(), &name(node), "note")
-            });
+            self.record(Record { text: Some(line), ..Record::new(self.now_us(), &name(node), "note") });
         }
     }
 
@@ -353,10 +323,7 @@ impl<'a> Session<'a> {
         if let Some(to) = node_named(dest, self.options.nodes) {
             let sent = Sent::new(from, to, body, &self.options.fields);
             if let Rpc::Append(append) = &sent.rpc {
-                self.leader = self
-                    .leader
-                    .filter(|(term, _)| *term > append.term)
-                    .or(Some((append.term, from)));
+                self.leader = self.leader.filter(|(term, _)| *term > append.term).or(Some((append.term, from)));
             }
             let (position, line) = (self.transcript.len(), self.line_of(message));
             self.network.send(now_us, &sent, Flight { position, to, line });
@@ -400,10 +367,7 @@ impl<'a> Session<'a> {
     }
 
     pub(crate) fn warnings(&self) -> Vec<String> {
-        let mistakes = self
-            .mistakes
-            .values()
-            .map(|(sentence, count)| format!("{sentence} (count: {count})"));
+        let mistakes = self.mistakes.values().map(|(sentence, count)| format!("{sentence} (count: {count})"));
         let has_others = has_sent(&self.transcript, |rpc| matches!(rpc, Rpc::Other { .. }));
         let stands = has_sent(&self.transcript, |rpc| matches!(rpc, Rpc::RequestVote { .. }));
         // If all messages are those of elections, nobody has won.

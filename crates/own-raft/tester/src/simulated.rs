@@ -74,16 +74,8 @@ impl Cluster {
         self.nodes[from].step(Instant(self.step * STEP_US), input, &mut out);
         for (to, message) in out.messages {
             let to = usize::from(to.0) - 1;
-            let request = cause
-                .filter(|it| it.from == to && self.has_ids)
-                .and_then(|it| it.position);
-            self.delay(Packet {
-                from,
-                to,
-                message,
-                request,
-                position: None,
-            });
+            let request = cause.filter(|it| it.from == to && self.has_ids).and_then(|it| it.position);
+            self.delay(Packet { from, to, message, request, position: None });
         }
         for write in out.persist {
             self.input(from, Input::Persisted(write.id), cause);
@@ -120,20 +112,10 @@ fn wrong_step(seed: u64, rules: Rules) -> Option<WrongStep> {
     let count = 3 + (seed / 4 % 3) as u8;
     let start = |id| {
         let mut settings = NodeSettings::new(NodeId(id), (1..=count).map(NodeId), seed << 8 | u64::from(id));
-        settings.features = if seed & 1 == 0 {
-            Features::NONE
-        } else {
-            Features::default()
-        };
+        settings.features = if seed & 1 == 0 { Features::NONE } else { Features::default() };
         settings.empty_disk = EmptyDisk::New;
-        let mut raft = Raft::new(
-            settings,
-            Recovered::default(),
-            Stateless,
-            Instant(0),
-            &mut Outbox::default(),
-        )
-        .unwrap();
+        let mut raft =
+            Raft::new(settings, Recovered::default(), Stateless, Instant(0), &mut Outbox::default()).unwrap();
         raft.set_rules(rules);
         raft
     };
@@ -158,23 +140,12 @@ fn wrong_step(seed: u64, rules: Rules) -> Option<WrongStep> {
         for node in 0..it.nodes.len() {
             it.input(node, Input::Tick, None);
             if it.random.random_ratio(1, 10) {
-                it.input(
-                    node,
-                    Input::Propose {
-                        ticket: Ticket(step),
-                        command: step,
-                    },
-                    None,
-                );
+                it.input(node, Input::Propose { ticket: Ticket(step), command: step }, None);
             }
         }
     }
     let mut reader = Reader::default();
-    assert!(
-        translate(&it.transcript, count.into())
-            .iter()
-            .all(|record| reader.add_own(record))
-    );
+    assert!(translate(&it.transcript, count.into()).iter().all(|record| reader.add_own(record)));
     observed::wrong_step(&reader.finish().unwrap())
 }
 

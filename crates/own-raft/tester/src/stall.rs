@@ -35,17 +35,11 @@ pub struct Lead {
 
 impl Lead {
     pub(crate) fn new(text: String) -> Lead {
-        Lead {
-            text,
-            ..Lead::default()
-        }
+        Lead { text, ..Lead::default() }
     }
 
     pub(crate) fn at(node: usize, at_us: u64, text: String) -> Lead {
-        Lead {
-            place: Some((node, at_us)),
-            ..Lead::new(text)
-        }
+        Lead { place: Some((node, at_us)), ..Lead::new(text) }
     }
 
     pub(crate) fn with(mut self, evidence: impl IntoIterator<Item = String>) -> Lead {
@@ -91,9 +85,7 @@ pub(crate) fn at_end(transcript: &Transcript, nodes: usize, connected: &[usize],
             "No majority is connected: only {} of {nodes} nodes. No Raft makes progress then.",
             connected.len()
         );
-        return phase
-            .is_long()
-            .then(|| Lead::at(connected.first().copied().unwrap_or(0), phase.since_us, text).weak());
+        return phase.is_long().then(|| Lead::at(connected.first().copied().unwrap_or(0), phase.since_us, text).weak());
     }
     let Some(leader) = phase.leader() else {
         return election::without_leader(&phase, 0);

@@ -5,14 +5,8 @@ use std::collections::VecDeque;
 /// The number of lines from the start of a crash report, and from the end of the output.
 const LINES: usize = 12;
 /// The words with which runtimes begin a crash report. A long trace of the stack follows them.
-const CRASHES: [&str; 6] = [
-    "panic:",
-    "fatal error:",
-    "panicked at",
-    "Exception in thread",
-    "Unhandled exception",
-    "Traceback (",
-];
+const CRASHES: [&str; 6] =
+    ["panic:", "fatal error:", "panicked at", "Exception in thread", "Unhandled exception", "Traceback ("];
 
 #[derive(Default)]
 pub(crate) struct LastWords {

@@ -27,9 +27,9 @@ impl Sent {
         let leader = || node_named(fields.leader(body)?, usize::MAX);
         let rpc = match fields.recognise(body) {
             // A node that relays an append does not lead.
-            Rpc::Append(append) if leader().is_some_and(|leader| leader != from) => Rpc::Other {
-                may_have_entries: append.entries.is_none_or(|entries| !entries.is_empty()),
-            },
+            Rpc::Append(append) if leader().is_some_and(|leader| leader != from) => {
+                Rpc::Other { may_have_entries: append.entries.is_none_or(|entries| !entries.is_empty()) }
+            }
             rpc => rpc,
         };
         Sent {
@@ -63,9 +63,7 @@ pub(crate) fn shortened(body: &Map<String, Value>) -> String {
         format!("{key:?}:{text}")
     };
     let fields = body.iter().take(FIELDS_MAX).map(field);
-    let fields: Vec<String> = fields
-        .chain((body.len() > FIELDS_MAX).then(|| "…".to_owned()))
-        .collect();
+    let fields: Vec<String> = fields.chain((body.len() > FIELDS_MAX).then(|| "…".to_owned())).collect();
     format!("{{{}}}", fields.join(","))
 }
 
@@ -104,38 +102,20 @@ pub(crate) enum Word {
     /// The result of `GetState`.
     State { term: i64, leads: bool },
     /// The command of `Start`, and its result.
-    Start {
-        command: Value,
-        index: i64,
-        term: i64,
-        leads: bool,
-    },
+    Start { command: Value, index: i64, term: i64, leads: bool },
     /// `Snapshot` has returned for this index.
     Snapshot(u64),
     /// It saves so many bytes, at a place in its code. Without a size, the saved snapshot stays.
-    Saved {
-        state: u64,
-        snapshot: Option<u64>,
-        place: String,
-    },
+    Saved { state: u64, snapshot: Option<u64>, place: String },
 }
 
 impl fmt::Display for Word {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Word::State { term, leads } => write!(f, "GetState() = {term}, {leads}"),
-            Word::Start {
-                command,
-                index,
-                term,
-                leads,
-            } => write!(f, "Start({command}) = {index}, {term}, {leads}"),
+            Word::Start { command, index, term, leads } => write!(f, "Start({command}) = {index}, {term}, {leads}"),
             Word::Snapshot(index) => write!(f, "Snapshot({index})"),
-            Word::Saved {
-                state,
-                snapshot: Some(snapshot),
-                ..
-            } => write!(f, "Save({state} bytes, {snapshot} bytes)"),
+            Word::Saved { state, snapshot: Some(snapshot), .. } => write!(f, "Save({state} bytes, {snapshot} bytes)"),
             Word::Saved { state, .. } => write!(f, "SaveRaftState({state} bytes)"),
         }
     }
@@ -146,9 +126,7 @@ pub(crate) type Transcript = Vec<(u64, Item)>;
 
 /// Reports whether any node has sent such a message.
 pub(crate) fn has_sent(transcript: &Transcript, is_such: impl Fn(&Rpc) -> bool) -> bool {
-    transcript
-        .iter()
-        .any(|(_, item)| matches!(item, Item::Sent(sent) if is_such(&sent.rpc)))
+    transcript.iter().any(|(_, item)| matches!(item, Item::Sent(sent) if is_such(&sent.rpc)))
 }
 
 /// Returns the name of a node in messages.

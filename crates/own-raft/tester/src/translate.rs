@@ -91,8 +91,7 @@ pub(crate) fn translate(transcript: &Transcript, nodes: usize) -> Vec<Record> {
             Item::Killed(node) => {
                 it.nodes[*node] = Known::default();
                 it.unanswered.retain(|(_, to), _| to != node);
-                it.records
-                    .extend(["stop", "wipe"].map(|kind| Record::new(*at_us, &name(*node), kind)));
+                it.records.extend(["stop", "wipe"].map(|kind| Record::new(*at_us, &name(*node), kind)));
             }
         }
     }
@@ -109,11 +108,9 @@ fn transcript_of(text: &str, fields: &Fields) -> Transcript {
     let mut transcript = Transcript::new();
     for message in text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()) {
         let node = |field: &str| node_named(message.get(field)?.as_str()?, NODES);
-        if let (Some(from), Some(to), Some(body)) = (
-            node("src"),
-            node("dest"),
-            message.get("body").and_then(Value::as_object),
-        ) {
+        if let (Some(from), Some(to), Some(body)) =
+            (node("src"), node("dest"), message.get("body").and_then(Value::as_object))
+        {
             let position = transcript.len();
             transcript.push((position as u64, Item::Sent(Sent::new(from, to, body, fields))));
             transcript.push((position as u64, Item::Delivered(position)));
@@ -141,15 +138,14 @@ impl<'a> Translation<'a> {
         let is_news = match word {
             Word::Start { leads, .. } => *leads,
             Word::Snapshot(_) => true,
-            Word::Saved {
-                snapshot: Some(bytes), ..
-            } => std::mem::replace(&mut self.nodes[node].snapshot_bytes, *bytes) != *bytes,
+            Word::Saved { snapshot: Some(bytes), .. } => {
+                std::mem::replace(&mut self.nodes[node].snapshot_bytes, *bytes) != *bytes
+            }
             Word::Saved { .. } | Word::State { .. } => false,
         };
-        self.records.extend(is_news.then(|| Record {
-            text: Some(word.to_string()),
-            ..Record::new(self.now_us, &name(node), "note")
-        }));
+        self.records.extend(
+            is_news.then(|| Record { text: Some(word.to_string()), ..Record::new(self.now_us, &name(node), "note") }),
+        );
     }
 
     fn crash(&mut self, node: usize) {
@@ -169,9 +165,7 @@ impl<'a> Translation<'a> {
         if term >= known.term && !is_late {
             (known.term, known.role) = (term, Some(role));
             known.shown.clear();
-            self.conclude(node, "role", |record| {
-                (record.role, record.term) = (Some(role), Some(term))
-            });
+            self.conclude(node, "role", |record| (record.role, record.term) = (Some(role), Some(term)));
         }
         self.nodes[node].term == term
     }
@@ -185,35 +179,16 @@ impl<'a> Translation<'a> {
             ..Record::new(self.now_us, &name(sent.from), "send")
         };
         let (kind, term) = match &sent.rpc {
-            Rpc::Forwarded
-            | Rpc::Other {
-                may_have_entries: false,
-            } => (MessageKind::Other, None),
+            Rpc::Forwarded | Rpc::Other { may_have_entries: false } => (MessageKind::Other, None),
             Rpc::Other { .. } => (MessageKind::Snapshot, None),
-            Rpc::RequestVote {
-                term,
-                is_pre_vote: true,
-                ..
-            } => (MessageKind::RequestPreVote, Some(*term)),
+            Rpc::RequestVote { term, is_pre_vote: true, .. } => (MessageKind::RequestPreVote, Some(*term)),
             // Some programs ping themselves with an empty request.
             Rpc::RequestVote { term, .. } if sent.is_after_crash || sent.from == sent.to => {
                 (MessageKind::RequestVote, Some(*term))
             }
-            Rpc::RequestVote {
-                term,
-                last_index,
-                last_term,
-                ..
-            } => {
+            Rpc::RequestVote { term, last_index, last_term, .. } => {
                 let index = self.numbering.index(*last_index);
-                self.stand(
-                    sent.from,
-                    *term,
-                    Position {
-                        term: *last_term,
-                        index,
-                    },
-                );
+                self.stand(sent.from, *term, Position { term: *last_term, index });
                 (MessageKind::RequestVote, Some(*term))
             }
             Rpc::Append(append) => return self.lead(sent, append, record),
@@ -222,19 +197,11 @@ impl<'a> Translation<'a> {
                 (self.answer(sent), Some(*term))
             }
         };
-        self.records.push(Record {
-            message: Some(kind),
-            message_term: term,
-            ..record
-        });
+        self.records.push(Record { message: Some(kind), message_term: term, ..record });
     }
 
     fn stand(&mut self, node: usize, term: u64, last: Position) {
-        if let Some(stored) = self.nodes[node]
-            .stored
-            .take_if(|_| term > 0)
-            .filter(|stored| term <= *stored)
-        {
+        if let Some(stored) = self.nodes[node].stored.take_if(|_| term > 0).filter(|stored| term <= *stored) {
             let text = format!(
                 "asks for votes in term {term} after a restart, although it had already answered in term {stored}. It has not stored its term"
             );
@@ -282,9 +249,7 @@ impl<'a> Translation<'a> {
         }
         self.records.push(record);
         if is_current {
-            contents
-                .into_iter()
-                .for_each(|(previous, entries)| self.show(node, append.term, previous, entries));
+            contents.into_iter().for_each(|(previous, entries)| self.show(node, append.term, previous, entries));
             self.commit(node, append.term, self.numbering.commit(append));
         }
     }
@@ -317,9 +282,7 @@ impl<'a> Translation<'a> {
     fn commit(&mut self, node: usize, term: u64, index: Option<u64>) {
         if let Some(index) = index.filter(|index| *index > self.nodes[node].commit) {
             self.nodes[node].commit = index;
-            self.conclude(node, "commit", |record| {
-                (record.index, record.term) = (Some(index), Some(term))
-            });
+            self.conclude(node, "commit", |record| (record.index, record.term) = (Some(index), Some(term)));
         }
     }
 
@@ -353,13 +316,7 @@ impl<'a> Translation<'a> {
     }
 
     fn answer(&mut self, sent: &Sent) -> MessageKind {
-        let Rpc::Answer {
-            is_ok,
-            is_vote,
-            is_pre_vote,
-            ..
-        } = sent.rpc
-        else {
+        let Rpc::Answer { is_ok, is_vote, is_pre_vote, .. } = sent.rpc else {
             return MessageKind::Other;
         };
         let request = self.unanswered.entry((sent.to, sent.from)).or_default().answer(sent);
@@ -369,22 +326,10 @@ impl<'a> Translation<'a> {
         }
         match request.map(|request| &request.rpc) {
             Some(Rpc::RequestVote { is_pre_vote: true, .. }) => MessageKind::PreVote,
-            Some(Rpc::RequestVote {
-                term,
-                last_index,
-                last_term,
-                ..
-            }) => {
+            Some(Rpc::RequestVote { term, last_index, last_term, .. }) => {
                 if is_ok {
                     let index = self.numbering.index(*last_index);
-                    self.vote(
-                        sent,
-                        *term,
-                        Position {
-                            term: *last_term,
-                            index,
-                        },
-                    );
+                    self.vote(sent, *term, Position { term: *last_term, index });
                 }
                 MessageKind::Vote
             }
@@ -401,11 +346,7 @@ impl<'a> Translation<'a> {
                     self.nodes[sent.from].promised = append.term;
                     self.show(sent.from, append.term, previous, entries);
                     let last = previous.index + entries.len() as u64;
-                    self.commit(
-                        sent.from,
-                        append.term,
-                        self.numbering.commit(append).map(|commit| commit.min(last)),
-                    );
+                    self.commit(sent.from, append.term, self.numbering.commit(append).map(|commit| commit.min(last)));
                 }
                 MessageKind::AppendAnswer
             }
@@ -428,10 +369,7 @@ impl<'a> Translation<'a> {
 
     fn vote(&mut self, sent: &Sent, term: u64, candidate: Position) {
         // Entries from this term can have arrived after the node decided.
-        let has = self.nodes[sent.from]
-            .has
-            .filter(|(_, since)| *since < term)
-            .map(|(has, _)| has);
+        let has = self.nodes[sent.from].has.filter(|(_, since)| *since < term).map(|(has, _)| has);
         let own = has.map(|has| Position {
             index: if self.counts_alike || has.term != candidate.term {
                 has.index

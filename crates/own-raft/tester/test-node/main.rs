@@ -37,11 +37,7 @@ fn rename(line: &mut Value, is_outgoing: bool) {
         return;
     };
     for names in FIELDS {
-        let (old, new) = if is_outgoing {
-            (names[0], names[dialect])
-        } else {
-            (names[dialect], names[0])
-        };
+        let (old, new) = if is_outgoing { (names[0], names[dialect]) } else { (names[dialect], names[0]) };
         if let Some(value) = body.remove(old) {
             body.insert(new.to_owned(), value);
         }
@@ -50,11 +46,7 @@ fn rename(line: &mut Value, is_outgoing: bool) {
 
 fn change_entries(line: &mut Value, change: fn(&Value) -> Value) {
     let entries = line["body"].get_mut("entries").and_then(Value::as_array_mut);
-    entries
-        .filter(|_| has("--pairs"))
-        .into_iter()
-        .flatten()
-        .for_each(|entry| *entry = change(entry));
+    entries.filter(|_| has("--pairs")).into_iter().flatten().for_each(|entry| *entry = change(entry));
 }
 
 fn incoming(mut line: Value) -> Value {
@@ -74,10 +66,6 @@ fn outgoing(mut line: Value) {
 
 fn main() {
     let (rules, features) = example::settings();
-    let features = if has("--paper") {
-        raft_core::Features::NONE
-    } else {
-        features
-    };
+    let features = if has("--paper") { raft_core::Features::NONE } else { features };
     example::serve(rules, features, &example::read_lines(incoming), &mut outgoing);
 }

@@ -10,17 +10,12 @@ use tester::{Fault, Fields, Options, Problem, Tested};
 const RUN_MAX: Duration = Duration::from_secs(300);
 
 fn node(flags: &str) -> Options {
-    let words = [env!("CARGO_BIN_EXE_test-node")]
-        .into_iter()
-        .chain(flags.split_whitespace());
+    let words = [env!("CARGO_BIN_EXE_test-node")].into_iter().chain(flags.split_whitespace());
     Options::new(words.map(Into::into).collect())
 }
 
 fn shell(script: &str) -> Options {
-    Options {
-        nodes: 2,
-        ..Options::new(["sh", "-c", script].map(Into::into).into())
-    }
+    Options { nodes: 2, ..Options::new(["sh", "-c", script].map(Into::into).into()) }
 }
 
 fn test(options: &Options) -> Result<Tested, Problem> {
@@ -42,11 +37,7 @@ fn judge(records: &[Record]) -> Vec<Judgement> {
 }
 
 fn with(judgements: &[Judgement], verdict: Verdict) -> Vec<Guarantee> {
-    judgements
-        .iter()
-        .filter(|it| it.verdict == verdict)
-        .map(|it| it.guarantee)
-        .collect()
+    judgements.iter().filter(|it| it.verdict == verdict).map(|it| it.guarantee).collect()
 }
 
 fn passes(options: &Options) -> Vec<Guarantee> {
@@ -62,12 +53,9 @@ fn passes(options: &Options) -> Vec<Guarantee> {
 #[ignore = "runs in real time: cargo xtask test --only clusters"]
 fn the_example_passes_all_faults() {
     let held = passes(&node(""));
-    for guarantee in [
-        Guarantee::OneVoteATerm,
-        Guarantee::LogMatching,
-        Guarantee::CommitByMajority,
-        Guarantee::Linearizable,
-    ] {
+    for guarantee in
+        [Guarantee::OneVoteATerm, Guarantee::LogMatching, Guarantee::CommitByMajority, Guarantee::Linearizable]
+    {
         assert!(held.contains(&guarantee), "{guarantee:?} is not in {held:?}");
     }
 }
@@ -80,11 +68,7 @@ fn the_papers_raft_passes_in_another_dialect_and_without_ids() {
 
 /// A busy machine can spoil a scripted fault, so it is repeated until the test ends at a violation.
 fn finds(options: Options, fault: Fault, guarantee: Guarantee, words: &str) -> Vec<Guarantee> {
-    let options = Options {
-        faults: vec![fault],
-        rounds: 20,
-        ..options
-    };
+    let options = Options { faults: vec![fault], rounds: 20, ..options };
     for _ in 0..5 {
         let judgements = judge(&test(&options).unwrap().records);
         let found = judgements.iter().find(|it| it.guarantee == guarantee).unwrap();
@@ -99,34 +83,21 @@ fn finds(options: Options, fault: Fault, guarantee: Guarantee, words: &str) -> V
 #[test]
 #[cfg_attr(windows, ignore = "needs Unix")]
 fn a_second_vote_is_found() {
-    finds(
-        node("--without vote_once"),
-        Fault::SplitVote,
-        Guarantee::OneVoteATerm,
-        "gives a second vote",
-    );
+    finds(node("--without vote_once"), Fault::SplitVote, Guarantee::OneVoteATerm, "gives a second vote");
 }
 
 #[test]
 #[cfg_attr(windows, ignore = "needs Unix")]
 fn a_vote_for_a_worse_log_is_found() {
     let options = node("--without compare_logs_before_voting --camel");
-    finds(
-        options,
-        Fault::Lag,
-        Guarantee::NoVoteForAWorseLog,
-        "votes for a worse log",
-    );
+    finds(options, Fault::Lag, Guarantee::NoVoteForAWorseLog, "votes for a worse log");
 }
 
 #[test]
 #[cfg_attr(windows, ignore = "needs Unix")]
 fn a_longer_log_of_an_earlier_term_gets_to_ask_for_votes() {
-    let options = Options {
-        faults: vec![Fault::LongerLog],
-        rounds: 20,
-        ..node("--without compare_logs_before_voting")
-    };
+    let options =
+        Options { faults: vec![Fault::LongerLog], rounds: 20, ..node("--without compare_logs_before_voting") };
     let is_for_a_longer_and_older_log = |vote: &Record| {
         let logs = vote.log.zip(vote.candidate_log);
         logs.is_some_and(|(own, theirs)| theirs.index > own.index && theirs.term < own.term)
@@ -141,12 +112,7 @@ fn a_longer_log_of_an_earlier_term_gets_to_ask_for_votes() {
 #[cfg_attr(windows, ignore = "needs Unix")]
 fn a_missing_check_of_the_previous_entry_is_found() {
     let options = node("--without check_previous_entry --pairs");
-    finds(
-        options,
-        Fault::Lag,
-        Guarantee::LogMatching,
-        "does not check the previous entry",
-    );
+    finds(options, Fault::Lag, Guarantee::LogMatching, "does not check the previous entry");
 }
 
 #[test]
@@ -154,36 +120,22 @@ fn a_missing_check_of_the_previous_entry_is_found() {
 fn a_commit_without_a_majority_is_found_with_a_mapping_file() {
     let mapping = r#"{"term": "t", "last_log_index": "i", "lastLogTerm": "j", "vote_granted": "g", "prev_log_index": "p",
         "prev_log_term": "q", "leader_commit": "c", "entries": "e"}"#;
-    let options = Options {
-        fields: Fields::parse(mapping).unwrap(),
-        ..node("--without full_majority --short")
-    };
+    let options = Options { fields: Fields::parse(mapping).unwrap(), ..node("--without full_majority --short") };
     finds(options, Fault::Cut, Guarantee::CommitByMajority, "without a majority");
-    assert!(
-        Fields::parse(r#"{"epoch": "t"}"#)
-            .unwrap_err()
-            .contains("prev_log_index")
-    );
+    assert!(Fields::parse(r#"{"epoch": "t"}"#).unwrap_err().contains("prev_log_index"));
 }
 
 #[test]
 #[cfg_attr(windows, ignore = "needs Unix")]
 fn a_stale_read_is_found_by_the_history_alone() {
     let options = node("--without confirm_leadership_before_read");
-    assert_eq!(
-        finds(options, Fault::Cut, Guarantee::Linearizable, "stale read"),
-        [Guarantee::Linearizable]
-    );
+    assert_eq!(finds(options, Fault::Cut, Guarantee::Linearizable, "stale read"), [Guarantee::Linearizable]);
 }
 
 #[test]
 #[cfg_attr(windows, ignore = "needs Unix")]
 fn unknown_fields_leave_only_the_history_and_a_warning() {
-    let tested = test(&Options {
-        faults: vec![Fault::Kill],
-        ..node("--short --paper")
-    })
-    .unwrap();
+    let tested = test(&Options { faults: vec![Fault::Kill], ..node("--short --paper") }).unwrap();
     assert!(tested.warnings[0].contains("--fields"), "{:?}", tested.warnings);
     assert_eq!(tested.records.iter().filter(|record| record.kind == "start").count(), 6);
     assert!(!with(&judge(&tested.records), Verdict::Held).contains(&Guarantee::ElectionSafety));
@@ -207,22 +159,9 @@ fn store(read: &str) -> String {
 #[cfg_attr(windows, ignore = "needs Unix")]
 fn messages_are_numbered_as_in_maelstrom_and_a_written_key_must_exist() {
     let script = format!("seq 2500 >&2; {}", store(r#""type":"error","code":20"#));
-    let tested = test(&Options {
-        nodes: 1,
-        clients: 4,
-        faults: Vec::new(),
-        ..shell(&script)
-    })
-    .unwrap();
-    assert_eq!(
-        with(&judge(&tested.records), Verdict::Broken),
-        [Guarantee::Linearizable]
-    );
-    let inputs = tested
-        .stderr
-        .lines()
-        .skip(2_500)
-        .map(|line| line.split_once(" n0 ").unwrap().1);
+    let tested = test(&Options { nodes: 1, clients: 4, faults: Vec::new(), ..shell(&script) }).unwrap();
+    assert_eq!(with(&judge(&tested.records), Verdict::Broken), [Guarantee::Linearizable]);
+    let inputs = tested.stderr.lines().skip(2_500).map(|line| line.split_once(" n0 ").unwrap().1);
     let mut counts = std::collections::HashMap::new();
     for (id, line) in inputs.enumerate() {
         let message: serde_json::Value = serde_json::from_str(line).unwrap();
@@ -251,12 +190,7 @@ fn test_store_with(bug: &str, patience: Duration) -> Tested {
             echo "{{\"src\":$dest,\"dest\":$src,\"body\":{{$body,\"in_reply_to\":$msg_id}}}}"
         done"#
     );
-    let options = Options {
-        nodes: 1,
-        faults: Vec::new(),
-        patience,
-        ..shell(&script)
-    };
+    let options = Options { nodes: 1, faults: Vec::new(), patience, ..shell(&script) };
     test(&options).unwrap()
 }
 
@@ -318,15 +252,7 @@ fn a_test_without_calls_ends_at_its_time_limit_and_has_its_latency() {
         ..node("")
     };
     let tested = test(&options).unwrap();
-    let first = |kind| {
-        tested
-            .records
-            .iter()
-            .find(|it| it.kind == kind)?
-            .time
-            .as_ref()?
-            .as_f64()
-    };
+    let first = |kind| tested.records.iter().find(|it| it.kind == kind)?.time.as_ref()?.as_f64();
     assert!(tested.has_passed() && first("call").is_none());
     assert!(first("receive").unwrap() - first("send").unwrap() > 0.0199);
 }
@@ -339,44 +265,21 @@ fn a_program_that_misbehaves_gets_a_sentence() {
     let burst = r#"yes '{"src":"n0","dest":"n1","body":{}}' | head -n 45000"#;
     let answer = r#"echo '{"src":"n0","dest":"c99","body":{}}'"#;
     for (script, patience_s, said) in [
-        (
-            "echo 'no such module' >&2; exit 3".to_owned(),
-            20,
-            "has exited (exit status: 3)",
-        ),
+        ("echo 'no such module' >&2; exit 3".to_owned(), 20, "has exited (exit status: 3)"),
         ("echo 'no such module' >&2; exit 3".to_owned(), 20, "\n  no such module"),
         (format!("{INIT_OK} read -r _; kill -s SEGV $$"), 20, "SIGSEGV"),
         (format!("{INIT_OK} sleep 600"), 1, "hang"),
         (format!("{INIT_OK} {flood}"), 60, "floods"),
-        (
-            format!("{INIT_OK} {burst}; while read -r _; do {answer}; done"),
-            10,
-            "floods",
-        ),
-        (
-            "seq 3000 >&2; echo 'panic: oh' >&2; seq 99 >&2".to_owned(),
-            20,
-            "\n  panic: oh\n  1\n",
-        ),
+        (format!("{INIT_OK} {burst}; while read -r _; do {answer}; done"), 10, "floods"),
+        ("seq 3000 >&2; echo 'panic: oh' >&2; seq 99 >&2".to_owned(), 20, "\n  panic: oh\n  1\n"),
         (format!("echo locking >&2; {INIT_OK} sleep 600"), 1, "locking"),
         (INIT_OK.replace("src", "from") + "sleep 600", 20, "answers `init` with"),
-        (
-            INIT_OK.replace("in_reply_to", "msg_id") + "sleep 600",
-            20,
-            "answers `init` with",
-        ),
+        (INIT_OK.replace("in_reply_to", "msg_id") + "sleep 600", 20, "answers `init` with"),
         (store(r#""type":"write_ok""#), 20, "answers `read` with"),
         ("cat /dev/zero".to_owned(), 60, "floods"),
-        (
-            "echo Starting up; sleep 600".to_owned(),
-            20,
-            "no messages, such as \"Starting up\"",
-        ),
+        ("echo Starting up; sleep 600".to_owned(), 20, "no messages, such as \"Starting up\""),
     ] {
-        let options = Options {
-            patience: Duration::from_secs(patience_s),
-            ..shell(&script)
-        };
+        let options = Options { patience: Duration::from_secs(patience_s), ..shell(&script) };
         let problem = test(&options).map_or_else(|problem| problem, |tested| tested.problem.unwrap());
         assert!(problem.to_string().contains(said), "{script}: {problem}");
     }
@@ -412,11 +315,7 @@ fn the_habits_of_correct_programs_break_nothing() {
     let records = tester::of_lines(&text, &Fields::default());
     assert_eq!(with(&judge(&records), Verdict::Broken), []);
     let kinds = |node: &str| {
-        records
-            .iter()
-            .filter(|it| it.node == node && it.inferred.is_some())
-            .map(|it| &*it.kind)
-            .collect::<Vec<_>>()
+        records.iter().filter(|it| it.node == node && it.inferred.is_some()).map(|it| &*it.kind).collect::<Vec<_>>()
     };
     assert_eq!(kinds("n0"), ["role", "vote", "role", "append"]);
     assert_eq!(kinds("n1"), ["role", "vote", "append"]);
@@ -432,24 +331,11 @@ fn a_leader_that_accepts_entries_of_an_earlier_term_is_named() {
     };
     let accepts = r#""term":2,"success":true,"in_reply_to":1"#;
     let (old, new) = (append(1), append(2));
-    let records = tester::of_lines(
-        &lines(&[(1, 2, &new), (0, 1, &old), (1, 0, accepts)]),
-        &Fields::default(),
-    );
+    let records = tester::of_lines(&lines(&[(1, 2, &new), (0, 1, &old), (1, 0, accepts)]), &Fields::default());
     assert_eq!(with(&judge(&records), Verdict::Broken), [Guarantee::LeaderAppendOnly]);
     let failure = records.iter().find(|it| it.kind == "failure").unwrap();
-    assert!(
-        failure.node == "n1"
-            && failure
-                .text
-                .as_ref()
-                .unwrap()
-                .contains("although it has reached term 2")
-    );
+    assert!(failure.node == "n1" && failure.text.as_ref().unwrap().contains("although it has reached term 2"));
     // The answer of a correct node can be printed late.
-    let records = tester::of_lines(
-        &lines(&[(0, 1, &old), (1, 2, &new), (1, 0, accepts)]),
-        &Fields::default(),
-    );
+    let records = tester::of_lines(&lines(&[(0, 1, &old), (1, 2, &new), (1, 0, accepts)]), &Fields::default());
     assert_eq!(with(&judge(&records), Verdict::Broken), []);
 }

@@ -34,11 +34,7 @@ fn each_planted_bug_is_named_in_its_recorded_run() {
     }
     let run = recorded("stale");
     assert_eq!(wrong_step(&run), None);
-    assert!(
-        observed::judge(&run)
-            .iter()
-            .any(|it| it.verdict == Verdict::Broken && it.text.contains("stale read"))
-    );
+    assert!(observed::judge(&run).iter().any(|it| it.verdict == Verdict::Broken && it.text.contains("stale read")));
 }
 
 /// The messages of five nodes. Each arrives at once.
@@ -51,22 +47,15 @@ impl Exchange {
         for to in all {
             let answer = json!({ "term": request["term"], "success": is_ok });
             for (from, to, body) in [(from, *to, request), (*to, from, &answer)] {
-                self.0 += &format!(
-                    "{}\n",
-                    json!({ "src": format!("n{from}"), "dest": format!("n{to}"), "body": body })
-                );
+                self.0 +=
+                    &format!("{}\n", json!({ "src": format!("n{from}"), "dest": format!("n{to}"), "body": body }));
             }
         }
         self
     }
 
     fn ask(self, from: u8, to: &[u8], term: u64, last: u64, is_ok: bool) -> Exchange {
-        self.call(
-            from,
-            to,
-            &json!({ "term": term, "last_log_index": last, "last_log_term": last.min(1) }),
-            is_ok,
-        )
+        self.call(from, to, &json!({ "term": term, "last_log_index": last, "last_log_term": last.min(1) }), is_ok)
     }
 
     /// Sends a log from its start: the terms of its entries.
@@ -108,24 +97,18 @@ fn the_votes_of_an_earlier_term_do_not_count() {
 #[test]
 fn only_one_of_two_free_voters_may_refuse_the_other() {
     let rounds = |grants| {
-        (1..5).fold(elected(), |it, round| {
-            it.ask(1, &[2], 2 * round, 0, false)
-                .ask(2, &[1], 2 * round + 1, 0, grants)
-        })
+        (1..5).fold(elected(), |it, round| it.ask(1, &[2], 2 * round, 0, false).ask(2, &[1], 2 * round + 1, 0, grants))
     };
     assert!(said(&rounds(false).records()).contains("refuses its vote"));
     assert_eq!(said(&rounds(true).records()), "");
     // Each wins in turn, and so can have the better log next time.
     let silent_winners = (1..5).fold(elected(), |it, round| {
         let it = it.ask(1, &[2], 2 * round, 0, false).ask(1, &[3, 4], 2 * round, 0, true);
-        it.ask(2, &[1], 2 * round + 1, 0, false)
-            .ask(2, &[3, 4], 2 * round + 1, 0, true)
+        it.ask(2, &[1], 2 * round + 1, 0, false).ask(2, &[3, 4], 2 * round + 1, 0, true)
     });
     assert_eq!(said(&silent_winners.records()), "");
     // Each has voted for itself, but the request that shows this comes after the refusal.
-    let split = (2..10).fold(elected(), |it, term| {
-        it.ask(1, &[2], term, 0, false).ask(2, &[1], term, 0, false)
-    });
+    let split = (2..10).fold(elected(), |it, term| it.ask(1, &[2], term, 0, false).ask(2, &[1], term, 0, false));
     assert_eq!(said(&split.records()), "");
 }
 
@@ -144,10 +127,7 @@ fn a_restart_must_keep_the_log_unless_the_data_is_lost() {
 
 #[test]
 fn a_follower_must_not_apply_an_entry_of_its_own() {
-    let deposed = elected()
-        .ask(1, &[2, 3], 2, 0, true)
-        .append(1, &[2, 3], 2, &[2], 0)
-        .append(1, &[0], 2, &[], 1);
+    let deposed = elected().ask(1, &[2, 3], 2, 0, true).append(1, &[2, 3], 2, &[2], 0).append(1, &[0], 2, &[], 1);
     let applies = |own: &str| {
         let apply = |node, command: &str| Record {
             index: Some(1),
@@ -162,13 +142,8 @@ fn a_follower_must_not_apply_an_entry_of_its_own() {
 
 #[test]
 fn a_second_vote_counts_in_the_tally_of_two_leaders() {
-    let first = Exchange::default()
-        .ask(0, &[2, 3], 1, 0, true)
-        .append(0, &[3], 1, &[], 0);
+    let first = Exchange::default().ask(0, &[2, 3], 1, 0, true).append(0, &[3], 1, &[], 0);
     let run = run_of(&first.ask(1, &[2, 4], 1, 0, true).append(1, &[4], 1, &[], 0).records());
-    assert_eq!(
-        observed::judge(&run)[0].text,
-        "n0 and n1 are both leaders of term 1. n2 has voted for n0 and for n1."
-    );
+    assert_eq!(observed::judge(&run)[0].text, "n0 and n1 are both leaders of term 1. n2 has voted for n0 and for n1.");
     assert!(wrong_step(&run).unwrap().text.starts_with("n2 gives a second vote"));
 }

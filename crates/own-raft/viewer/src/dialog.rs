@@ -61,47 +61,31 @@ thread_local! {
 pub fn create_dialog(start_worker: Function, pack_page: Function, catalogue: &str) {
     console_error_panic_hook::set_once();
     dom::TRANSLATOR.set(
-        Catalogue::parse(catalogue)
-            .ok()
-            .filter(|_| !catalogue.is_empty())
-            .map(Translator::new)
-            .unwrap_or_default(),
+        Catalogue::parse(catalogue).ok().filter(|_| !catalogue.is_empty()).map(Translator::new).unwrap_or_default(),
     );
     STATE.with_borrow_mut(|state| (state.start_worker, state.pack_page) = (Some(start_worker), Some(pack_page)));
     let dialog = frame::create(send).on("click", |event: Event| {
-        let control = event
-            .target()
-            .and_then(|target| target.dyn_into::<Element>().ok()?.closest("[data-action]").ok()?);
+        let control =
+            event.target().and_then(|target| target.dyn_into::<Element>().ok()?.closest("[data-action]").ok()?);
         let action = control.and_then(|control| serde_json::from_str(&control.get_attribute("data-action")?).ok());
         action.into_iter().for_each(act);
     });
     // The page's keys crash nodes and move its own timeline.
-    let dialog = dialog
-        .on("keydown", |event: Event| event.stop_propagation())
-        .on("close", |_: Event| forget_link());
-    document()
-        .body()
-        .into_iter()
-        .for_each(|body| drop(body.append_with_node_1(&dialog.0)));
+    let dialog = dialog.on("keydown", |event: Event| event.stop_propagation()).on("close", |_: Event| forget_link());
+    document().body().into_iter().for_each(|body| drop(body.append_with_node_1(&dialog.0)));
     typed::keep();
     part(".share-all").on("change", |_: Event| {
         let is_all = part(".share-all").get("checked").is_truthy();
         preview::ask(if is_all { Extent::Everything } else { Extent::Used }, send);
     });
-    part(".run-choice").on("change", |_: Event| {
-        send(Request::Choose(part(".run-choice").value().parse().unwrap_or_default()))
-    });
+    part(".run-choice")
+        .on("change", |_: Event| send(Request::Choose(part(".run-choice").value().parse().unwrap_or_default())));
     for chooser in [".choose-files", ".choose-folder"] {
         part(chooser).on("change", move |_: Event| {
             let input: HtmlInputElement = part(chooser).0.unchecked_into();
-            let chosen = input
-                .files()
-                .into_iter()
-                .flat_map(|all| (0..all.length()).filter_map(move |at| all.get(at)));
+            let chosen = input.files().into_iter().flat_map(|all| (0..all.length()).filter_map(move |at| all.get(at)));
             let named = |file: web_sys::File| {
-                let path = js_sys::Reflect::get(&file, &"webkitRelativePath".into())
-                    .ok()
-                    .filter(JsValue::is_truthy);
+                let path = js_sys::Reflect::get(&file, &"webkitRelativePath".into()).ok().filter(JsValue::is_truthy);
                 Array::of2(&path.unwrap_or_else(|| file.name().into()), &file)
             };
             open_files(chosen.map(named).collect());
@@ -114,17 +98,10 @@ pub fn create_dialog(start_worker: Function, pack_page: Function, catalogue: &st
 #[wasm_bindgen]
 #[allow(unreachable_pub, reason = "JavaScript calls it")]
 pub fn show_dialog() {
-    let dialog = document()
-        .get_element_by_id(ROOT)
-        .map(JsCast::unchecked_into::<HtmlDialogElement>);
+    let dialog = document().get_element_by_id(ROOT).map(JsCast::unchecked_into::<HtmlDialogElement>);
     if let Some(dialog) = dialog.filter(|dialog| !dialog.open()) {
         let _ = dialog.show_modal();
-        part(if part(".begin").is_shown() {
-            ".primary"
-        } else {
-            ".dismiss"
-        })
-        .focus();
+        part(if part(".begin").is_shown() { ".primary" } else { ".dismiss" }).focus();
     }
 }
 
@@ -133,21 +110,14 @@ pub fn show_dialog() {
 #[allow(unreachable_pub, reason = "JavaScript calls it")]
 pub fn open_files(files: Array) {
     show_dialog();
-    let has_patterns = |pair: &JsValue| {
-        Array::from(pair)
-            .get(0)
-            .as_string()
-            .is_some_and(|name| name.ends_with(PATTERNS_ENDING))
-    };
+    let has_patterns =
+        |pair: &JsValue| Array::from(pair).get(0).as_string().is_some_and(|name| name.ends_with(PATTERNS_ENDING));
     let files = match opened() {
         _ if files.length() == 0 => return frame::say("There is no file to open.", false),
         Some(opened) if files.iter().all(|pair| has_patterns(&pair)) => opened.files.concat(&files),
         _ => files,
     };
-    read(Opened {
-        files,
-        patterns: Vec::new(),
-    });
+    read(Opened { files, patterns: Vec::new() });
 }
 
 /// Shows the dialog, and reads the files in the Base64 characters of a link.
@@ -163,24 +133,11 @@ pub fn open_link(base64: &str) {
 #[wasm_bindgen]
 #[allow(unreachable_pub, reason = "JavaScript calls it")]
 pub fn open_text(text: &str) {
-    let is_pasted = |opened: &Opened| {
-        opened
-            .files
-            .iter()
-            .all(|pair| !Array::from(&pair).get(1).is_instance_of::<web_sys::File>())
-    };
-    let latest = STATE.with_borrow(|state| {
-        state
-            .reading
-            .as_ref()
-            .or(state.shown.as_ref())
-            .map(|(_, opened)| opened.clone())
-    });
-    let earlier = latest
-        .filter(is_pasted)
-        .filter(|_| part(".run").is_shown())
-        .unwrap_or_default()
-        .files;
+    let is_pasted =
+        |opened: &Opened| opened.files.iter().all(|pair| !Array::from(&pair).get(1).is_instance_of::<web_sys::File>());
+    let latest =
+        STATE.with_borrow(|state| state.reading.as_ref().or(state.shown.as_ref()).map(|(_, opened)| opened.clone()));
+    let earlier = latest.filter(is_pasted).filter(|_| part(".run").is_shown()).unwrap_or_default().files;
     let name = dom::translated(&format!("pasted {}", earlier.length() + 1));
     let blob = Blob::new_with_str_sequence(&Array::of1(&text.into())).unwrap_throw();
     open_files(earlier.concat(&Array::of1(&Array::of2(&name.into(), &blob))));
@@ -198,10 +155,7 @@ fn start_worker(
     on_message: impl Fn(JsValue) + 'static,
 ) -> Option<Worker> {
     let start = STATE.with_borrow(|state| state.start_worker.clone())?;
-    let worker: Worker = start
-        .call2(&JsValue::NULL, &script.into(), &name.into())
-        .ok()?
-        .unchecked_into();
+    let worker: Worker = start.call2(&JsValue::NULL, &script.into(), &name.into()).ok()?.unchecked_into();
     let on_message = Closure::<dyn Fn(MessageEvent)>::new(move |event: MessageEvent| on_message(event.data()));
     worker.set_onmessage(Some(on_message.into_js_value().unchecked_ref()));
     let on_error = Closure::<dyn Fn(Event)>::new(move |event: Event| {
@@ -214,11 +168,7 @@ fn start_worker(
 
 fn read(opened: Opened) {
     cancel();
-    let bytes: f64 = opened
-        .files
-        .iter()
-        .map(|pair| Array::from(&pair).get(1).unchecked_into::<Blob>().size())
-        .sum();
+    let bytes: f64 = opened.files.iter().map(|pair| Array::from(&pair).get(1).unchecked_into::<Blob>().size()).sum();
     if let Err(problem) = Files::check_size(opened.files.length() as usize, bytes as u64) {
         return frame::say(&problem.to_string(), false);
     }
@@ -238,11 +188,7 @@ fn read(opened: Opened) {
 /// Ends the reading. What was shown before stays.
 fn cancel() {
     STATE.with_borrow_mut(|state| {
-        state
-            .reading
-            .take()
-            .into_iter()
-            .for_each(|(worker, _)| worker.terminate());
+        state.reading.take().into_iter().for_each(|(worker, _)| worker.terminate());
         state.readings += 1;
     });
     frame::say("", false);
@@ -253,21 +199,12 @@ fn send(request: Request) {
 }
 
 fn post(message: &JsValue) {
-    STATE.with_borrow(|state| {
-        state
-            .shown
-            .iter()
-            .for_each(|(worker, _)| drop(worker.post_message(message)))
-    });
+    STATE.with_borrow(|state| state.shown.iter().for_each(|(worker, _)| drop(worker.post_message(message))));
 }
 
 fn receive(number: u32, response: Response) {
-    let (is_new, is_shown) = STATE.with_borrow(|state| {
-        (
-            state.reading.is_some() && number == state.readings,
-            number == state.shown_reading,
-        )
-    });
+    let (is_new, is_shown) =
+        STATE.with_borrow(|state| (state.reading.is_some() && number == state.readings, number == state.shown_reading));
     match response {
         Response::Progress(share) if is_new => drop(part(".state-line progress").attr("value", &share.to_string())),
         Response::Failed(why) if is_new => {
@@ -314,16 +251,9 @@ fn show_report(report: &Report, has_new_files: bool) {
         size.own(" · ").say(name);
     }
     let options = report.runs.iter().enumerate().map(|(position, (name, is_broken))| {
-        el("option")
-            .attr("value", &position.to_string())
-            .own(if *is_broken { "✗ " } else { "" })
-            .say(name)
+        el("option").attr("value", &position.to_string()).own(if *is_broken { "✗ " } else { "" }).say(name)
     });
-    part(".run-choice")
-        .shown(report.runs.len() > 1)
-        .cleared()
-        .with(options)
-        .set("value", report.chosen.to_string());
+    part(".run-choice").shown(report.runs.len() > 1).cleared().with(options).set("value", report.chosen.to_string());
     // The new answer replaces the chosen offer, so the focus needs another place.
     let has_chosen = dom::find(".offers :focus").is_some();
     answers::show(report);
@@ -340,10 +270,7 @@ fn show_report(report: &Report, has_new_files: bool) {
     if let Some(patterns) = &report.patterns {
         patterns::show(patterns, opened().is_some_and(|opened| !opened.patterns.is_empty()));
     }
-    send(Request::View(
-        Side::Theirs,
-        Gesture::Resize(timeline::width(Side::Theirs)),
-    ));
+    send(Request::View(Side::Theirs, Gesture::Resize(timeline::width(Side::Theirs))));
     if has_new_files || has_chosen {
         part(".first-answer .first-line").focus();
     }
@@ -369,17 +296,12 @@ fn change_patterns(text: Option<String>) {
 }
 
 fn compare(rule: Option<Rule>) {
-    STATE
-        .with_borrow_mut(|state| state.comparing.take())
-        .iter()
-        .for_each(Worker::terminate);
+    STATE.with_borrow_mut(|state| state.comparing.take()).iter().for_each(Worker::terminate);
     let section = part(".ours").shown(rule.is_some());
     let Some(Rule { name, title }) = rule else { return };
     part(".ours-violation").cleared();
     part(".ours > div:last-child").shown(false);
-    part(".ours h4")
-        .cleared()
-        .say("Searching for a short run of our Raft without this rule…");
+    part(".ours h4").cleared().say("Searching for a short run of our Raft without this rule…");
     section.0.scroll_into_view_with_bool(false);
     let title = format!("Our Raft without the rule “{title}”");
     let failure = "Our own run cannot be made: part of the page did not load. Check the connection and try again.";
@@ -388,23 +310,16 @@ fn compare(rule: Option<Rule>) {
         part(".ours h4").cleared().say(&title);
         post(&bytes);
         send(Request::View(Side::Ours, Gesture::Resize(timeline::width(Side::Ours))));
-        STATE
-            .with_borrow_mut(|state| state.comparing.take())
-            .iter()
-            .for_each(Worker::terminate);
+        STATE.with_borrow_mut(|state| state.comparing.take()).iter().for_each(Worker::terminate);
     });
-    worker
-        .iter()
-        .for_each(|worker| drop(worker.post_message(&Array::of1(&name.as_str().into()))));
+    worker.iter().for_each(|worker| drop(worker.post_message(&Array::of1(&name.as_str().into()))));
     STATE.with_borrow_mut(|state| state.comparing = worker);
 }
 
 fn show_link(base64: Option<String>) {
     part(".link-line .copy").shown(false);
     let Some(base64) = base64 else {
-        part(".link-line span")
-            .cleared()
-            .say("These files are too large for a link. Save them as a page instead.");
+        part(".link-line span").cleared().say("These files are too large for a link. Save them as a page instead.");
         return part(".link-line button:last-child").focus();
     };
     let page = window().location().href().unwrap_or_default();
@@ -439,14 +354,11 @@ fn say_of_link(message: &str, link: &Link) {
 /// Takes the files out of the address, so that a reload shows the cluster.
 fn forget_link() {
     let location = window().location();
-    if location
-        .hash()
-        .is_ok_and(|hash| hash.starts_with(IN_LINK) || hash.starts_with("#check=") || hash == "#own-raft")
+    if location.hash().is_ok_and(|hash| hash.starts_with(IN_LINK) || hash.starts_with("#check=") || hash == "#own-raft")
     {
         let address = location.pathname().unwrap_or_default() + &location.search().unwrap_or_default();
-        let _ = window()
-            .history()
-            .and_then(|history| history.replace_state_with_url(&JsValue::NULL, "", Some(&address)));
+        let _ =
+            window().history().and_then(|history| history.replace_state_with_url(&JsValue::NULL, "", Some(&address)));
     }
 }
 
@@ -484,10 +396,7 @@ fn act(action: Action) {
         }
         Action::ReadPasted => {
             let blob = Blob::new_with_str_sequence(&Array::of1(&part(".pasted").value().into())).unwrap_throw();
-            open_files(Array::of1(&Array::of2(
-                &dom::translated(&format!("pasted {}", 1)).into(),
-                &blob,
-            )));
+            open_files(Array::of1(&Array::of2(&dom::translated(&format!("pasted {}", 1)).into(), &blob)));
         }
         Action::Cancel => cancel(),
         Action::AskLink => {

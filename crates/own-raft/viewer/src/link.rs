@@ -16,9 +16,7 @@ pub(crate) fn base64_of(bundle: &[u8]) -> Option<String> {
 pub fn bundle_of(base64: &str) -> Vec<u8> {
     // A chat app can escape what a browser has already escaped.
     let once: Vec<u8> = percent_decode_str(base64).collect();
-    let base64: Vec<u8> = percent_decode(&once)
-        .filter(|it| it.is_ascii_alphanumeric() || b"-_".contains(it))
-        .collect();
+    let base64: Vec<u8> = percent_decode(&once).filter(|it| it.is_ascii_alphanumeric() || b"-_".contains(it)).collect();
     let whole = || URL_SAFE_NO_PAD.decode(&base64[..base64.len() / 4 * 4]);
     URL_SAFE_NO_PAD.decode(&base64).or_else(|_| whole()).unwrap_or_default()
 }

@@ -40,9 +40,7 @@ pub struct MessageCard {
 /// Returns the cards of a quoted line: a message, or a request with its reply after ` → `. Any other line has none.
 pub fn cards(line: &str) -> Vec<MessageCard> {
     let is_of_vote = plain(line).contains("lastlogterm");
-    let cards = outermost(line, '→')
-        .into_iter()
-        .map(|part| card(part.trim(), is_of_vote));
+    let cards = outermost(line, '→').into_iter().map(|part| card(part.trim(), is_of_vote));
     cards.collect::<Option<_>>().unwrap_or_default()
 }
 
@@ -61,28 +59,17 @@ fn card(message: &str, is_of_vote: bool) -> Option<MessageCard> {
             plain => plain,
         };
         let meaning = MEANINGS.iter().find(|(known, _)| *known == plain);
-        Some((
-            key.to_owned(),
-            readable(value),
-            meaning.map_or("", |(_, meaning)| *meaning),
-        ))
+        Some((key.to_owned(), readable(value), meaning.map_or("", |(_, meaning)| *meaning)))
     };
     let mut fields = Vec::from_iter(outermost(body.strip_suffix('}')?, ',').into_iter().filter_map(field));
     let kind = fields.extract_if(.., |(key, ..)| key == "type").next();
-    Some(MessageCard {
-        name: kind.map_or(name.to_owned(), |(_, kind, _)| kind),
-        fields,
-    })
+    Some(MessageCard { name: kind.map_or(name.to_owned(), |(_, kind, _)| kind), fields })
 }
 
 /// Returns a value without the signs that only JSON needs.
 fn readable(value: &str) -> String {
     let plain = value.replace("\":", " ").replace('"', "").replace(',', ", ");
-    if plain == "[]" || plain == "null" {
-        "–".to_owned()
-    } else {
-        plain
-    }
+    if plain == "[]" || plain == "null" { "–".to_owned() } else { plain }
 }
 
 /// Splits a text at a sign, but not inside brackets. A value that was cut short ends with `…`, which closes its text.

@@ -22,18 +22,9 @@ const COLUMNS: [Column; 5] = [
     (
         "role",
         |event| matches!(event.kind, Kind::Role(_) | Kind::Stop),
-        |_, node| {
-            node.is_down
-                .then_some("down")
-                .or(node.role.map(|role| role.name()))
-                .map(str::to_owned)
-        },
+        |_, node| node.is_down.then_some("down").or(node.role.map(|role| role.name())).map(str::to_owned),
     ),
-    (
-        "term",
-        |event| event.term.is_some(),
-        |_, node| node.term.map(|term| term.to_string()),
-    ),
+    ("term", |event| event.term.is_some(), |_, node| node.term.map(|term| term.to_string())),
     (
         "voted for",
         |event| matches!(&event.kind, Kind::Vote(vote) if Some(vote.voter) == event.node),
@@ -72,9 +63,7 @@ pub(crate) struct Panel {
 /// Returns the index of the first entry that a verdict names. Quoted text is from the files, and does not count.
 fn entry_in(verdict: &str) -> Option<u64> {
     let own = String::from_iter(verdict.split(['“', '”']).step_by(2)).to_lowercase();
-    own.split("entry ")
-        .skip(1)
-        .find_map(|rest| rest.split([' ', ',', '.']).next()?.parse().ok())
+    own.split("entry ").skip(1).find_map(|rest| rest.split([' ', ',', '.']).next()?.parse().ok())
 }
 
 impl Panel {
@@ -83,9 +72,8 @@ impl Panel {
     pub(crate) fn new(run: Run, judgements: &[Judgement], width: f64) -> Panel {
         let (wrong_step, reigns) = (observed::wrong_step(&run), observed::reigns(&run));
         let stall = observed::stall(&run);
-        let judged = judgements
-            .iter()
-            .filter_map(|it| Some((it.verdict == Verdict::Broken, it.finding.as_ref()?, &it.text)));
+        let judged =
+            judgements.iter().filter_map(|it| Some((it.verdict == Verdict::Broken, it.finding.as_ref()?, &it.text)));
         let mut found: Vec<_> = judged
             .chain(wrong_step.iter().map(|it| (true, &it.finding, &it.text)))
             .chain(stall.iter().map(|it| (false, &it.finding, &it.text)))
@@ -96,31 +84,15 @@ impl Panel {
         let entries = found
             .iter()
             .flat_map(|(_, finding, text)| finding.lines.iter().filter_map(|line| Some((*line, entry_in(text)?))));
-        let failure = run
-            .events
-            .iter()
-            .position(|event| matches!(event.kind, Kind::Failure(..)));
-        let first = found.first().map(|(_, it, _)| Place {
-            at_us: it.at_us,
-            line: it.lines[0],
-        });
+        let failure = run.events.iter().position(|event| matches!(event.kind, Kind::Failure(..)));
+        let first = found.first().map(|(_, it, _)| Place { at_us: it.at_us, line: it.lines[0] });
         let event = failure.or(reigns.last().map(|reign| reign.ended.unwrap_or(reign.event)));
         let mut panel = Panel {
             chart: Chart::of(&run, &reigns),
-            axes: [
-                Axis::shortened(&run, broken.iter().map(|finding| finding.at_us)),
-                Axis::real(&run),
-            ],
+            axes: [Axis::shortened(&run, broken.iter().map(|finding| finding.at_us)), Axis::real(&run)],
             is_real_time: reigns.is_empty() || run.clock == Clock::Order,
-            view: View {
-                from: -PADDING,
-                span: 1.0 + 2.0 * PADDING,
-                width,
-            },
-            columns: COLUMNS
-                .into_iter()
-                .filter(|(_, fills, _)| run.events.iter().any(fills))
-                .collect(),
+            view: View { from: -PADDING, span: 1.0 + 2.0 * PADDING, width },
+            columns: COLUMNS.into_iter().filter(|(_, fills, _)| run.events.iter().any(fills)).collect(),
             cursor: Cursor::default(),
             playhead_us: run.span().0,
             selected: None,
@@ -130,17 +102,8 @@ impl Panel {
             broken,
             entries: entries.collect(),
         };
-        let fallback = if panel.run.calls.is_empty() {
-            Target::Event(0)
-        } else {
-            Target::Call(0)
-        };
-        panel.select(
-            first
-                .and_then(|place| panel.target_at(place))
-                .or(event.map(Target::Event))
-                .unwrap_or(fallback),
-        );
+        let fallback = if panel.run.calls.is_empty() { Target::Event(0) } else { Target::Call(0) };
+        panel.select(first.and_then(|place| panel.target_at(place)).or(event.map(Target::Event)).unwrap_or(fallback));
         first.into_iter().for_each(|place| panel.apply(Gesture::Go(place)));
         panel
     }
@@ -193,9 +156,8 @@ impl Panel {
         match gesture {
             Gesture::Resize(width) => self.view.width = width.max(200.0),
             Gesture::Zoom(factor, x) => {
-                let kept = x.map_or(playhead.clamp(self.view.from, self.view.from + self.view.span), |x| {
-                    self.view.position(x)
-                });
+                let kept = x
+                    .map_or(playhead.clamp(self.view.from, self.view.from + self.view.span), |x| self.view.position(x));
                 let span = (self.view.span * factor).clamp(SPAN_MIN, 1.0 + 2.0 * PADDING);
                 self.view.from = kept - (kept - self.view.from) * span / self.view.span;
                 self.view.span = span;
@@ -250,17 +212,11 @@ impl Panel {
                 calls
                     .into_iter()
                     .zip([first, last])
-                    .map(|(at, end)| {
-                        at.and_then(|at| self.run.calls.get(at))
-                            .map_or(end, |it| it.began.at_us)
-                    })
+                    .map(|(at, end)| at.and_then(|at| self.run.calls.get(at)).map_or(end, |it| it.began.at_us))
                     .collect()
             }
             _ => {
-                let events = [
-                    self.count().checked_sub(NEIGHBOURS),
-                    Some(self.count() + NEIGHBOURS / 2),
-                ];
+                let events = [self.count().checked_sub(NEIGHBOURS), Some(self.count() + NEIGHBOURS / 2)];
                 events
                     .into_iter()
                     .zip([first, last])
@@ -269,10 +225,7 @@ impl Panel {
             }
         };
         let before = self.view;
-        self.show(
-            ends[0].min(self.playhead_us),
-            ends[1].max(self.playhead_us + 1_000).min(last.max(first + 1)),
-        );
+        self.show(ends[0].min(self.playhead_us), ends[1].max(self.playhead_us + 1_000).min(last.max(first + 1)));
         if before.span < self.view.span {
             self.view = before;
         }
@@ -289,27 +242,16 @@ impl Panel {
 
     fn step(&mut self, is_later: bool) {
         let is_routine = |event: &Event| {
-            matches!(
-                event.kind,
-                Kind::Send(_) | Kind::Receive(_) | Kind::Term | Kind::Length(_) | Kind::Heal(_)
-            )
+            matches!(event.kind, Kind::Send(_) | Kind::Receive(_) | Kind::Term | Kind::Length(_) | Kind::Heal(_))
         };
-        let events = self
-            .run
-            .events
-            .iter()
-            .enumerate()
-            .filter(|(_, event)| !is_routine(event));
-        let all = events
-            .map(|(position, _)| Target::Event(position))
-            .chain((0..self.run.calls.len()).map(Target::Call));
+        let events = self.run.events.iter().enumerate().filter(|(_, event)| !is_routine(event));
+        let all =
+            events.map(|(position, _)| Target::Event(position)).chain((0..self.run.calls.len()).map(Target::Call));
         let key = |target: Target| match target {
             Target::Event(position) => (self.place_of(target).at_us, 1, position),
             Target::Call(position) => (self.place_of(target).at_us, 2, position),
         };
-        let now = self
-            .selected
-            .map_or((self.playhead_us, if is_later { 0 } else { 3 }, 0), key);
+        let now = self.selected.map_or((self.playhead_us, if is_later { 0 } else { 3 }, 0), key);
         let next = match is_later {
             true => all.filter(|it| key(*it) > now).min_by_key(|it| key(*it)),
             false => all.filter(|it| key(*it) < now).max_by_key(|it| key(*it)),
@@ -335,10 +277,7 @@ impl Panel {
         Frame {
             picture,
             is_real_time: self.is_real_time,
-            at: (
-                self.run.clock.text(self.playhead_us),
-                (self.axis().position(self.playhead_us) * 1_000.0) as u32,
-            ),
+            at: (self.run.clock.text(self.playhead_us), (self.axis().position(self.playhead_us) * 1_000.0) as u32),
             event: self.selected.map(|target| self.words(target)).unwrap_or_default(),
             columns: self.columns.iter().map(|(head, ..)| (*head).to_owned()).collect(),
             indexes,
@@ -359,9 +298,7 @@ impl Panel {
                     _ if event.is_inferred => format!("{text} (concluded, not reported)"),
                     _ => text,
                 };
-                let node = event
-                    .node
-                    .filter(|node| !matches!(&event.kind, Kind::Vote(vote) if vote.voter == *node));
+                let node = event.node.filter(|node| !matches!(&event.kind, Kind::Vote(vote) if vote.voter == *node));
                 (node.map_or("", |node| self.run.name(node)).to_owned(), text)
             }
             Target::Call(position) => {
@@ -387,21 +324,13 @@ impl Panel {
             return Default::default();
         }
         let count = self.count();
-        let about = self
-            .run
-            .events
-            .get(count.wrapping_sub(1))
-            .filter(|_| self.selected.is_some());
+        let about = self.run.events.get(count.wrapping_sub(1)).filter(|_| self.selected.is_some());
         let about = about.and_then(|event| match &event.kind {
             Kind::Append(append) if !append.is_end => Some(append.index),
             Kind::Commit(index) | Kind::Apply(index, _) | Kind::Truncate(index) => Some(*index),
             _ => None,
         });
-        let judged = self
-            .entries
-            .iter()
-            .find(|(line, _)| Some(*line) == self.line())
-            .map(|(_, index)| *index);
+        let judged = self.entries.iter().find(|(line, _)| Some(*line) == self.line()).map(|(_, index)| *index);
         let about = judged.or(about);
         let nodes = self.cursor.after(&self.run, count);
         let longest = nodes
@@ -412,10 +341,8 @@ impl Panel {
             .map(|longest| longest.max(judged.unwrap_or(0)));
         let last =
             longest.map(|longest| about.map_or(longest, |index| longest.min(index.saturating_add(ENTRIES_SHOWN / 3))));
-        let indexes: Vec<u64> = last
-            .into_iter()
-            .flat_map(|last| last.saturating_sub(ENTRIES_SHOWN - 1).max(1)..=last)
-            .collect();
+        let indexes: Vec<u64> =
+            last.into_iter().flat_map(|last| last.saturating_sub(ENTRIES_SHOWN - 1).max(1)..=last).collect();
         let rows = self.run.nodes.iter().zip(nodes).map(|(name, node)| {
             let entry = |index: &u64| {
                 let (_, entry) = node.entries_from(*index).next().filter(|(at, _)| at == index)?;

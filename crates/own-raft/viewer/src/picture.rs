@@ -104,12 +104,8 @@ impl Scene<'_> {
         let (mut sheet, mut legend) = (Sheet::default(), Vec::new());
         let span_us = [self.view.from, self.view.from + self.view.span].map(|position| self.axis.instant(position));
         let first = self.run.events.partition_point(|event| event.at_us < span_us[0]);
-        let events = &self.run.events[first
-            ..self
-                .run
-                .events
-                .partition_point(|event| event.at_us <= span_us[1])
-                .max(first)];
+        let events =
+            &self.run.events[first..self.run.events.partition_point(|event| event.at_us <= span_us[1]).max(first)];
         let mut y = RULER;
         if !self.reigns.is_empty() {
             self.draw_leaders(&mut sheet, y + ROW / 2.0);
@@ -123,43 +119,28 @@ impl Scene<'_> {
         y = self.draw_calls(&mut sheet, y, span_us, &mut legend);
         y = self.draw_faults(&mut sheet, y) + 6.0;
         self.draw_ruler(&mut sheet, y);
-        let failures = (first..)
-            .zip(events)
-            .filter(|(_, event)| matches!(event.kind, Kind::Failure(..) | Kind::Stall(_)));
+        let failures =
+            (first..).zip(events).filter(|(_, event)| matches!(event.kind, Kind::Failure(..) | Kind::Stall(_)));
         let failures = failures.map(|(position, event)| (event.at_us, Some(Target::Event(position))));
         for (at_us, target) in failures.chain(self.broken.iter().map(|finding| (finding.at_us, None))) {
-            if let Some((x, _)) = self
-                .ends(at_us, at_us)
-                .filter(|(x, _)| sheet.has_room("broken", *x, 0.0, 2.0))
-            {
+            if let Some((x, _)) = self.ends(at_us, at_us).filter(|(x, _)| sheet.has_room("broken", *x, 0.0, 2.0)) {
                 sheet.path(Layer::Top, "broken", (x, RULER - 4.0), format_args!("V{y}"));
                 sheet.hits.extend(target.map(|target| ([x, x, RULER], target)));
                 legend.push(("broken", "violation or failure"));
             }
         }
         if let Some((x, _)) = self.ends(self.playhead_us, self.playhead_us) {
-            sheet.path(
-                Layer::Top,
-                "playhead",
-                (x, RULER - 2.0),
-                format_args!("l-4 -6h8l-4 6V{y}"),
-            );
+            sheet.path(Layer::Top, "playhead", (x, RULER - 2.0), format_args!("l-4 -6h8l-4 6V{y}"));
         }
-        if let Some(([left, _, y], _)) = sheet
-            .hits
-            .iter()
-            .rev()
-            .find(|(_, target)| Some(*target) == self.selected)
-            .copied()
+        if let Some(([left, _, y], _)) =
+            sheet.hits.iter().rev().find(|(_, target)| Some(*target) == self.selected).copied()
         {
             let x = self.ends(self.playhead_us, self.playhead_us).map_or(left, |(x, _)| x);
             sheet.path(Layer::Top, "selected", (x, y - 9.0), "a9 9 0 1 0 .1 0z");
         }
         legend.sort_unstable();
         legend.dedup();
-        let legend = legend
-            .into_iter()
-            .map(|(class, meaning)| (class.to_owned(), meaning.to_owned()));
+        let legend = legend.into_iter().map(|(class, meaning)| (class.to_owned(), meaning.to_owned()));
         sheet.finish((self.view.width, y), legend.collect())
     }
 
@@ -188,26 +169,13 @@ impl Scene<'_> {
             if let Some((left, right)) =
                 ends.filter(|(left, right)| right - left > 2.0 || sheet.has_room("reign", *left, y, 2.0))
             {
-                sheet.bar(
-                    &format!("reign {}", hue(reign.term)),
-                    (left, right),
-                    y,
-                    18.0,
-                    Target::Event(reign.event),
-                );
-                let (name, term) = (
-                    self.run.name(reign.node),
-                    reign.term.map(|term| format!(" · {term}")).unwrap_or_default(),
-                );
+                sheet.bar(&format!("reign {}", hue(reign.term)), (left, right), y, 18.0, Target::Event(reign.event));
+                let (name, term) =
+                    (self.run.name(reign.node), reign.term.map(|term| format!(" · {term}")).unwrap_or_default());
                 let text = [format!("★ {name}{term}"), name.to_owned()]
                     .into_iter()
                     .find(|text| Sheet::fits(text, right - left - 6.0));
-                sheet.label(
-                    "own strong",
-                    (left + 4.0, y + 4.0),
-                    &text.unwrap_or(name.to_owned()),
-                    right - left - 6.0,
-                );
+                sheet.label("own strong", (left + 4.0, y + 4.0), &text.unwrap_or(name.to_owned()), right - left - 6.0);
             }
             // The others can miss a leader that has not stepped down.
             let old = self.reigns[..number].last();
@@ -217,11 +185,8 @@ impl Scene<'_> {
                 .and_then(|gap| Some((gap, self.ends(reign.from_us - gap.us, reign.from_us)?)));
             if let Some((gap, (left, right))) = gap {
                 let long = format!("no leader: {}", duration(gap.us));
-                let text = [long, duration(gap.us)]
-                    .into_iter()
-                    .find(|text| Sheet::fits(text, right - left - 16.0));
-                text.iter()
-                    .for_each(|text| sheet.label("dim", (left + 6.0, y + 4.0), text, right - left));
+                let text = [long, duration(gap.us)].into_iter().find(|text| Sheet::fits(text, right - left - 16.0));
+                text.iter().for_each(|text| sheet.label("dim", (left + 6.0, y + 4.0), text, right - left));
             }
         }
     }
@@ -244,21 +209,9 @@ impl Scene<'_> {
                 name.to_owned()
             };
             sheet.label("own strong", (6.0, y + 4.0), &short, self.view.left());
-            sheet.path(
-                Layer::Grid,
-                "unknown",
-                (self.view.left(), y),
-                format_args!("h{:.1}", self.view.room()),
-            );
-            let first = lane
-                .partition_point(|stretch| stretch.from_us <= from_us)
-                .saturating_sub(1);
-            for (number, stretch) in lane
-                .iter()
-                .enumerate()
-                .skip(first)
-                .take_while(|(_, it)| it.from_us <= until_us)
-            {
+            sheet.path(Layer::Grid, "unknown", (self.view.left(), y), format_args!("h{:.1}", self.view.room()));
+            let first = lane.partition_point(|stretch| stretch.from_us <= from_us).saturating_sub(1);
+            for (number, stretch) in lane.iter().enumerate().skip(first).take_while(|(_, it)| it.from_us <= until_us) {
                 let (class, height, term) = match stretch.standing {
                     Standing::Unknown | Standing::Down => continue,
                     Standing::Runs(Some(Role::Leader), term) => ("leads", 12.0, term),
@@ -266,10 +219,9 @@ impl Scene<'_> {
                     Standing::Runs(Some(Role::PreCandidate), term) => ("asks", 8.0, term),
                     Standing::Runs(_, term) => ("follows", 3.0, term),
                 };
-                let Some((left, right)) = self.ends(
-                    stretch.from_us,
-                    lane.get(number + 1).map_or(end_us, |next| next.from_us),
-                ) else {
+                let Some((left, right)) =
+                    self.ends(stretch.from_us, lane.get(number + 1).map_or(end_us, |next| next.from_us))
+                else {
                     continue;
                 };
                 if right - left > 2.0 || sheet.has_room(class, left, y, 2.0) {
@@ -284,8 +236,7 @@ impl Scene<'_> {
                         let texts = [format!("{}, term {term}", role.name()), term.to_string()];
                         let text = texts.into_iter().find(|text| Sheet::fits(text, right - left - 26.0));
                         let class = format!("small {}", hue(Some(term)));
-                        text.iter()
-                            .for_each(|text| sheet.label(&class, (left + 10.0, y - 9.0), text, right - left));
+                        text.iter().for_each(|text| sheet.label(&class, (left + 10.0, y - 9.0), text, right - left));
                     }
                 }
             }
@@ -336,20 +287,12 @@ impl Scene<'_> {
             ends.filter(|(_, _, message, _)| !is_crowded || is_of_election(message.kind))
         {
             let Some(node) = event.node else { continue };
-            let (x, own_y, peer_y) = (
-                self.x(event.at_us),
-                self.lane_y(top, node),
-                self.lane_y(top, message.peer),
-            );
+            let (x, own_y, peer_y) = (self.x(event.at_us), self.lane_y(top, node), self.lane_y(top, message.peer));
             if is_crowded && !sheet.has_room("arrow", x, own_y * 4_096.0 + peer_y, 12.0) {
                 continue;
             }
             let stub_y = own_y + (peer_y - own_y).signum() * self.lane_height() * 0.45;
-            let partner = self
-                .chart
-                .partners
-                .get(&position)
-                .map(|other| self.x(self.run.events[*other].at_us));
+            let partner = self.chart.partners.get(&position).map(|other| self.x(self.run.events[*other].at_us));
             let (from, to) = match partner {
                 Some(arrival) => ((x, own_y), (arrival, peer_y)),
                 None if is_sent => ((x, own_y), (x + 5.0, stub_y)),
@@ -361,15 +304,8 @@ impl Scene<'_> {
                 (Some(_), None) => ("lost", "message that never arrives"),
             };
             legend.push((class, meaning));
-            let faint = if matches!(message.kind, MessageKind::Heartbeat | MessageKind::Other) {
-                " faint"
-            } else {
-                ""
-            };
-            let (class, (dx, dy)) = (
-                format!("{class} {}{faint}", hue(message.term)),
-                (to.0 - from.0, to.1 - from.1),
-            );
+            let faint = if matches!(message.kind, MessageKind::Heartbeat | MessageKind::Other) { " faint" } else { "" };
+            let (class, (dx, dy)) = (format!("{class} {}{faint}", hue(message.term)), (to.0 - from.0, to.1 - from.1));
             sheet.path(Layer::Arrows, &class, from, format_args!("l{dx:.1} {dy:.1}"));
             let length = dx.hypot(dy).max(1.0);
             let (along, across) = (5.0 * dx / length, 5.0 * dy / length);
@@ -387,9 +323,7 @@ impl Scene<'_> {
             };
             sheet.path(Layer::Arrows, &format!("arrow {}{faint}", hue(message.term)), to, head);
             let middle = (from.0 + dx * 0.3, from.1 + dy * 0.3);
-            sheet
-                .hits
-                .push(([middle.0, middle.0, middle.1], Target::Event(position)));
+            sheet.hits.push(([middle.0, middle.0, middle.1], Target::Event(position)));
         }
     }
 
@@ -403,16 +337,8 @@ impl Scene<'_> {
     ) -> f64 {
         let (lanes, names) = &self.chart.call_lanes;
         let lane_y = |lane: usize| top + CALL_LANE * (lane as f64 + 0.5) + 4.0;
-        for (lane, name) in names
-            .iter()
-            .enumerate()
-            .filter(|(lane, name)| *lane == 0 || !name.is_empty())
-        {
-            let text = if name.is_empty() {
-                "clients".to_owned()
-            } else {
-                format!("client {name}")
-            };
+        for (lane, name) in names.iter().enumerate().filter(|(lane, name)| *lane == 0 || !name.is_empty()) {
+            let text = if name.is_empty() { "clients".to_owned() } else { format!("client {name}") };
             sheet.label("dim", (6.0, lane_y(lane) + 4.0), &text, self.view.left());
         }
         for (number, (call, lane)) in self.run.calls.iter().zip(lanes).enumerate() {
@@ -438,12 +364,7 @@ impl Scene<'_> {
                 || self.selected == Some(Target::Call(number))
             {
                 sheet.bar(class, (left, right), lane_y(*lane), 14.0, Target::Call(number));
-                sheet.label(
-                    "own small",
-                    (left + 3.0, lane_y(*lane) + 4.0),
-                    &call.label(),
-                    right - left,
-                );
+                sheet.label("own small", (left + 3.0, lane_y(*lane) + 4.0), &call.label(), right - left);
                 legend.push((class, meaning));
             }
         }

@@ -14,10 +14,7 @@ const QUOTE_MAX: usize = 700;
 
 /// Fills in what a report says about the run itself.
 pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], files: &Files, report: &mut Report) {
-    let source = |at_us, line| Source {
-        label: label(files, line),
-        place: Place { at_us, line },
-    };
+    let source = |at_us, line| Source { label: label(files, line), place: Place { at_us, line } };
     let item = |position: usize, text: String| {
         let event = &run.events[position];
         Item {
@@ -26,22 +23,12 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
             source: Some(source(event.at_us, event.line)),
         }
     };
-    let unnamed = |item: Item| Item {
-        node: String::new(),
-        ..item
-    };
+    let unnamed = |item: Item| Item { node: String::new(), ..item };
     let skipped = reigns.len().saturating_sub(LEADERS_MAX);
     for reign in &reigns[skipped..] {
         let warnings = reign.warnings.iter().take(WARNINGS_MAX).map(|warnings| {
             let text = run.describe(&run.events[warnings.event]);
-            item(
-                warnings.event,
-                if warnings.count > 1 {
-                    format!("{text} ({}×)", warnings.count)
-                } else {
-                    text
-                },
-            )
+            item(warnings.event, if warnings.count > 1 { format!("{text} ({}×)", warnings.count) } else { text })
         });
         report.leaders.push(Leader {
             at: run.clock.text(reign.from_us),
@@ -50,9 +37,7 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
             reason: Item {
                 node: String::new(),
                 text: reason(reign),
-                source: reign
-                    .reason_event
-                    .and_then(|position| item(position, String::new()).source),
+                source: reign.reason_event.and_then(|position| item(position, String::new()).source),
             },
             warnings: warnings.collect(),
         });
@@ -62,9 +47,7 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
         (skipped > 0).then(|| format!("The list leaves out the first {skipped} leaders. The timeline has all.")),
     );
     let named = observed::named_leaders(run, reigns).into_iter().take(ITEMS_MAX);
-    report.remarks = named
-        .map(|named| unnamed(item(named.event, named.sentence(run))))
-        .collect();
+    report.remarks = named.map(|named| unnamed(item(named.event, named.sentence(run)))).collect();
     let wrong_step = observed::wrong_step(run);
     let failures = observed::failures(run, wrong_step.as_ref())
         .take(ITEMS_MAX)
@@ -74,19 +57,9 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
     let evidence = |finding: &Finding| {
         let quoted = |line| {
             let all = files.quote(line).unwrap_or_default();
-            Vec::from_iter(
-                all.trim()
-                    .lines()
-                    .map(|text| String::from_iter(text.chars().take(QUOTE_MAX))),
-            )
-            .join("\n")
+            Vec::from_iter(all.trim().lines().map(|text| String::from_iter(text.chars().take(QUOTE_MAX)))).join("\n")
         };
-        Vec::from_iter(
-            finding
-                .lines
-                .iter()
-                .map(|line| (source(finding.at_us, *line), quoted(*line))),
-        )
+        Vec::from_iter(finding.lines.iter().map(|line| (source(finding.at_us, *line), quoted(*line))))
     };
     report.complaints = Vec::from_iter(run.complaints.iter().take(ITEMS_MAX).map(|it| {
         let quote = (source(it.at_us.unwrap_or(run.span().0), it.line), it.text.clone());
@@ -101,11 +74,8 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
     }));
     // The card of a broken guarantee has the same sentence and the same evidence.
     let wrong_step = wrong_step.filter(|step| judgements.iter().all(|it| it.text != step.text));
-    report.wrong_step = wrong_step.map(|step| ShownStep {
-        lines: evidence(&step.finding),
-        text: step.text,
-        rule: step.rule,
-    });
+    report.wrong_step =
+        wrong_step.map(|step| ShownStep { lines: evidence(&step.finding), text: step.text, rule: step.rule });
     report.stall = observed::stall(run).map(|stall| ShownStep {
         lines: evidence(&stall.finding),
         text: stall.text,
@@ -120,9 +90,7 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
             it.verdict != Verdict::Held,
         )
     });
-    let with_texts = judgements
-        .iter()
-        .filter_map(|it| Some((it, Observable::of(it.guarantee)?)));
+    let with_texts = judgements.iter().filter_map(|it| Some((it, Observable::of(it.guarantee)?)));
     for (judgement, observable) in with_texts {
         report.guarantees.push(Judged {
             name: judgement.guarantee.name().to_owned(),
@@ -138,10 +106,7 @@ pub(crate) fn describe(run: &Run, reigns: &[Reign], judgements: &[Judgement], fi
 
 fn rule(observable: Observable) -> Rule {
     let (name, title) = observable.rule;
-    Rule {
-        name: name.to_owned(),
-        title: title.to_owned(),
-    }
+    Rule { name: name.to_owned(), title: title.to_owned() }
 }
 
 /// Returns the sentence about the first violation in a run, if it has one.
@@ -157,17 +122,8 @@ fn label(files: &Files, line: Line) -> String {
         return String::new();
     };
     let base = file.name.rsplit('/').next().unwrap_or_default();
-    let is_unique = files
-        .all
-        .iter()
-        .filter(|other| other.name.rsplit('/').next() == Some(base))
-        .count()
-        == 1;
-    let start = file
-        .name
-        .rmatch_indices('/')
-        .nth(usize::from(!is_unique))
-        .map_or(0, |(at, _)| at + 1);
+    let is_unique = files.all.iter().filter(|other| other.name.rsplit('/').next() == Some(base)).count() == 1;
+    let start = file.name.rmatch_indices('/').nth(usize::from(!is_unique)).map_or(0, |(at, _)| at + 1);
     format!("{}:{}", &file.name[start..], line.number)
 }
 
@@ -186,9 +142,5 @@ fn title(run: &Run, reign: &Reign) -> String {
 
 fn reason(reign: &Reign) -> String {
     let leaderless = reign.leaderless.map(|leaderless| leaderless.sentence());
-    [reign.reason.clone()]
-        .into_iter()
-        .chain(leaderless)
-        .collect::<Vec<_>>()
-        .join(" ")
+    [reign.reason.clone()].into_iter().chain(leaderless).collect::<Vec<_>>().join(" ")
 }

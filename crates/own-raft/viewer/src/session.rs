@@ -42,10 +42,7 @@ impl Session {
     /// # Errors
     /// The patterns are wrong, or the files cannot be read.
     pub fn open(files: Files, patterns: Option<&str>, mut progress: impl FnMut(f64)) -> Result<Session, Problem> {
-        let patterns = patterns
-            .or(files.patterns.as_deref())
-            .map(Patterns::parse)
-            .transpose()?;
+        let patterns = patterns.or(files.patterns.as_deref()).map(Patterns::parse).transpose()?;
         let reading = readers::read(&files, patterns, |share| {
             progress(share);
             true
@@ -55,11 +52,7 @@ impl Session {
             .as_ref()
             .filter(|_| reading.declined.is_none())
             .and_then(|it| it.doubt(&files, &reading.runs));
-        let mut judged: Vec<_> = reading
-            .runs
-            .into_iter()
-            .map(|run| (observed::judge(&run), run))
-            .collect();
+        let mut judged: Vec<_> = reading.runs.into_iter().map(|run| (observed::judge(&run), run)).collect();
         let mut room = RUNS_MAX;
         let all = judged.len();
         judged.retain(|(judgements, _)| is_broken(judgements) || room.checked_sub(1).map(|left| room = left).is_some());
@@ -70,40 +63,24 @@ impl Session {
              other words are replaced by …, x or 0."
                 .to_owned()
         }));
-        notices.extend((runs.len() < all).then(|| {
-            format!(
-                "The list leaves out {} runs in which nothing is broken.",
-                all - runs.len()
-            )
-        }));
-        let has_failed = |run: &observed::Run| {
-            run.events
-                .iter()
-                .any(|event| matches!(event.kind, observed::Kind::Failure(..)))
-        };
-        let has_leader = |run: &observed::Run| {
-            run.events
-                .iter()
-                .any(|it| it.kind == observed::Kind::Role(observed::Role::Leader))
-        };
+        notices.extend(
+            (runs.len() < all)
+                .then(|| format!("The list leaves out {} runs in which nothing is broken.", all - runs.len())),
+        );
+        let has_failed =
+            |run: &observed::Run| run.events.iter().any(|event| matches!(event.kind, observed::Kind::Failure(..)));
+        let has_leader =
+            |run: &observed::Run| run.events.iter().any(|it| it.kind == observed::Kind::Role(observed::Role::Leader));
         let chosen = judgements
             .iter()
             .position(|it| is_broken(it))
             .or_else(|| runs.iter().position(|run| observed::wrong_step(run).is_some()))
             .or_else(|| runs.iter().position(has_failed))
-            .or_else(|| {
-                judgements
-                    .iter()
-                    .position(|all| all.iter().any(|it| it.finding.is_some()))
-            })
+            .or_else(|| judgements.iter().position(|all| all.iter().any(|it| it.finding.is_some())))
             .or_else(|| runs.iter().position(has_leader).filter(|_| reading.patterns.is_some()));
         let mut session = Session {
             files,
-            reading: Reading {
-                runs,
-                notices,
-                ..reading
-            },
+            reading: Reading { runs, notices, ..reading },
             doubt,
             judgements,
             chosen: 0,
@@ -124,11 +101,7 @@ impl Session {
             runs[self.chosen] = panel.run;
         }
         let name = |run: &observed::Run| {
-            [run.format, &run.title]
-                .into_iter()
-                .filter(|it| !it.is_empty())
-                .collect::<Vec<_>>()
-                .join(": ")
+            [run.format, &run.title].into_iter().filter(|it| !it.is_empty()).collect::<Vec<_>>().join(": ")
         };
         let patterns = self.reading.patterns.as_ref().map(|patterns| ShownPatterns {
             text: patterns.text().to_owned(),
@@ -143,10 +116,7 @@ impl Session {
                 .map(|(run, judgements)| (name(run), is_broken(judgements)))
                 .collect(),
             chosen: position,
-            size: (
-                self.files.all.len(),
-                self.files.all.iter().map(|file| u64::from(file.lines())).sum(),
-            ),
+            size: (self.files.all.len(), self.files.all.iter().map(|file| u64::from(file.lines())).sum()),
             notices: self.reading.notices.clone(),
             patterns,
             ..Report::default()
@@ -154,13 +124,7 @@ impl Session {
         match runs.get_mut(position) {
             Some(run) => {
                 let panel = Panel::new(std::mem::take(run), &self.judgements[position], self.width);
-                report::describe(
-                    &panel.run,
-                    &panel.reigns,
-                    &self.judgements[position],
-                    &self.files,
-                    &mut report,
-                );
+                report::describe(&panel.run, &panel.reigns, &self.judgements[position], &self.files, &mut report);
                 (self.chosen, self.panels[0], self.is_stale[0]) = (position, Some(panel), true);
             }
             None if let Some(declined) = &self.reading.declined => declined.clone_into(&mut report.headline),
@@ -178,18 +142,12 @@ impl Session {
     /// Shows one of our own runs beside the chosen one. `bytes` has it in the format *raft-events*.
     pub fn show_ours(&mut self, bytes: Vec<u8>) {
         let mut files = Files::default();
-        let reading = files
-            .add("", bytes)
-            .and_then(|()| readers::read(&files, None, |_| true));
-        self.panels[1] = reading
-            .ok()
-            .and_then(|reading| reading.runs.into_iter().next())
-            .map(|run| {
-                let judgements = observed::judge(&run);
-                self.responses
-                    .extend(report::first_violation(&run, &judgements).map(Response::Ours));
-                Panel::new(run, &judgements, self.width)
-            });
+        let reading = files.add("", bytes).and_then(|()| readers::read(&files, None, |_| true));
+        self.panels[1] = reading.ok().and_then(|reading| reading.runs.into_iter().next()).map(|run| {
+            let judgements = observed::judge(&run);
+            self.responses.extend(report::first_violation(&run, &judgements).map(Response::Ours));
+            Panel::new(run, &judgements, self.width)
+        });
         self.is_stale[1] = true;
     }
 
@@ -203,26 +161,19 @@ impl Session {
                 if let Gesture::Resize(width) = gesture {
                     self.width = width;
                 }
-                self.panels[side as usize]
-                    .iter_mut()
-                    .for_each(|panel| panel.apply(gesture));
+                self.panels[side as usize].iter_mut().for_each(|panel| panel.apply(gesture));
                 if let Gesture::Go(place) = gesture {
                     self.shown_line = None;
                     // A complaint can have no mark on the timeline.
                     let lines = self.lines(place.line).filter(|_| self.selected_line().is_none());
                     let selected = Some(place.line);
-                    self.responses
-                        .extend(lines.map(|lines| Response::Lines(Lines { selected, ..lines })));
+                    self.responses.extend(lines.map(|lines| Response::Lines(Lines { selected, ..lines })));
                 }
                 self.is_stale[side as usize] = true;
             }
             Request::Lines(line) => self.responses.extend(self.lines(line).map(Response::Lines)),
-            Request::Mark(mark) => self
-                .responses
-                .push(Response::Patterns(patterns.and_then(|it| it.with_mark(&mark)))),
-            Request::Confirm => self
-                .responses
-                .push(Response::Patterns(patterns.map(Patterns::confirmed))),
+            Request::Mark(mark) => self.responses.push(Response::Patterns(patterns.and_then(|it| it.with_mark(&mark)))),
+            Request::Confirm => self.responses.push(Response::Patterns(patterns.map(Patterns::confirmed))),
             Request::Share(extent) => {
                 self.sharing.extent = extent;
                 let preview = self.sharing.preview(&self.files, patterns);
@@ -248,10 +199,7 @@ impl Session {
                 self.responses.push(Response::Frame(side, Box::new(panel.frame())));
             }
         }
-        if let Some(line) = self
-            .selected_line()
-            .filter(|line| self.shown_line.replace(*line) != Some(*line))
-        {
+        if let Some(line) = self.selected_line().filter(|line| self.shown_line.replace(*line) != Some(*line)) {
             self.responses.extend(self.lines(line).map(Response::Lines));
         }
         std::mem::take(&mut self.responses)
@@ -266,9 +214,7 @@ impl Session {
         let first = middle.number.saturating_sub(LINES_AROUND).max(1);
         let texts = (first..=middle.number.saturating_add(LINES_AROUND)).map_while(|number| file.line(number));
         let shortened = |text: &str| {
-            text.char_indices()
-                .nth(LETTERS_MAX)
-                .map_or(text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
+            text.char_indices().nth(LETTERS_MAX).map_or(text.to_owned(), |(end, _)| format!("{}…", &text[..end]))
         };
         Some(Lines {
             name: file.name.clone(),

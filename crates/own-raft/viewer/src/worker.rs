@@ -41,9 +41,10 @@ impl Reader {
         match bytes {
             Some(bytes) if self.problem.is_none() => self.problem = self.files.add(name, bytes).err(),
             Some(_) => {}
-            None => self.files.notices.push(format!(
-                "The browser cannot read “{name}”. It may have changed since it was chosen."
-            )),
+            None => self
+                .files
+                .notices
+                .push(format!("The browser cannot read “{name}”. It may have changed since it was chosen.")),
         }
     }
 
@@ -73,9 +74,6 @@ impl Reader {
 
     /// Posts what has changed.
     pub fn flush(&mut self) {
-        self.session
-            .iter_mut()
-            .flat_map(Session::take_responses)
-            .for_each(|response| post(&response));
+        self.session.iter_mut().flat_map(Session::take_responses).for_each(|response| post(&response));
     }
 }

@@ -9,10 +9,7 @@ use viewer::protocol::{Extent, Frame, Gesture, Lines, Report, Request, Response,
 fn open(folder: &str) -> Session {
     let mut files = Files::default();
     let folder = format!("{}/../readers/tests/samples/{folder}", env!("CARGO_MANIFEST_DIR"));
-    let mut paths: Vec<_> = fs::read_dir(folder)
-        .unwrap()
-        .map(|entry| entry.unwrap().path())
-        .collect();
+    let mut paths: Vec<_> = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect();
     paths.sort();
     for path in paths {
         files.add(&path.display().to_string(), fs::read(path).unwrap()).unwrap();
@@ -58,46 +55,18 @@ impl Shown {
 fn the_first_answer_says_why_the_leader_changed_and_each_mark_has_its_line() {
     let mut session = open("etcd-json");
     let first = Shown::of(&mut session);
-    assert!(
-        first.report.headline.starts_with("n2 leads term 3"),
-        "{}",
-        first.report.headline
-    );
+    assert!(first.report.headline.starts_with("n2 leads term 3"), "{}", first.report.headline);
     assert!(first.report.summary.starts_with("n3 went down"));
     assert!(first.line().contains("became leader at term 3"));
-    assert_eq!(
-        (first.frame.columns.join(", "), first.frame.indexes),
-        ("role, term, voted for".to_owned(), vec![])
-    );
-    assert!(
-        first
-            .frame
-            .picture
-            .legend
-            .iter()
-            .any(|(_, meaning)| meaning.contains("guessed"))
-    );
+    assert_eq!((first.frame.columns.join(", "), first.frame.indexes), ("role, term, voted for".to_owned(), vec![]));
+    assert!(first.frame.picture.legend.iter().any(|(_, meaning)| meaning.contains("guessed")));
 
-    let (_, outline) = first
-        .frame
-        .picture
-        .paths
-        .iter()
-        .find(|(class, _)| class == "warning")
-        .unwrap();
-    let point: Vec<f64> = outline[1..]
-        .split([' ', 'm'])
-        .take(2)
-        .map(|it| it.parse().unwrap())
-        .collect();
+    let (_, outline) = first.frame.picture.paths.iter().find(|(class, _)| class == "warning").unwrap();
+    let point: Vec<f64> = outline[1..].split([' ', 'm']).take(2).map(|it| it.parse().unwrap()).collect();
     let clicked = Shown::after(&mut session, Gesture::Click(point[0], point[1] - 9.0));
     assert!(clicked.line().contains("higher term"), "{}", clicked.line());
     let warning = first.report.leaders[1].warnings[0].source.as_ref().unwrap();
-    assert!(
-        Shown::after(&mut session, Gesture::Go(warning.place))
-            .line()
-            .contains("lost TCP streaming connection")
-    );
+    assert!(Shown::after(&mut session, Gesture::Go(warning.place)).line().contains("lost TCP streaming connection"));
 }
 
 #[test]
@@ -108,12 +77,7 @@ fn a_broken_test_is_chosen_and_shown_at_its_first_violation() {
         (first.report.chosen, &*first.report.headline),
         (1, "S1 breaks the guarantee “Leader Append-Only” at 3.800 s.")
     );
-    let commands: Vec<_> = first.frame.nodes[1]
-        .entries
-        .iter()
-        .flatten()
-        .map(|entry| &*entry.command)
-        .collect();
+    let commands: Vec<_> = first.frame.nodes[1].entries.iter().flatten().map(|entry| &*entry.command).collect();
     assert_eq!(commands, ["a", "x"]);
     session.handle(Request::Choose(0));
     assert!(!Shown::of(&mut session).report.is_broken);
@@ -129,39 +93,20 @@ fn a_broken_test_is_chosen_and_shown_at_its_first_violation() {
         assert_eq!(viewer::bundle_of(&changed), viewer::bundle_of(&link), "{added}");
     }
     files.add("link", viewer::bundle_of(&link)).unwrap();
-    assert_eq!(
-        Shown::of(&mut Session::open(files, None, |_| ()).unwrap()).report,
-        first.report
-    );
-    assert!(
-        Files::default()
-            .add("link", viewer::bundle_of(&link[..link.len() - 9]))
-            .is_err()
-    );
+    assert_eq!(Shown::of(&mut Session::open(files, None, |_| ()).unwrap()).report, first.report);
+    assert!(Files::default().add("link", viewer::bundle_of(&link[..link.len() - 9])).is_err());
 }
 
 #[test]
 fn no_gesture_loses_the_picture() {
     for folder in ["etcd-3.4-plain", "hashicorp", "tikv", "course"] {
         let mut session = open(folder);
-        let gestures = [
-            Gesture::Zoom(1e-30, Some(-50.0)),
-            Gesture::Pan(1e18),
-            Gesture::RealTime(true),
-            Gesture::Click(1e9, 0.0),
-        ];
-        let more = [
-            Gesture::Resize(0.0),
-            Gesture::End(true),
-            Gesture::Step(true),
-            Gesture::End(false),
-            Gesture::Step(false),
-        ];
+        let gestures =
+            [Gesture::Zoom(1e-30, Some(-50.0)), Gesture::Pan(1e18), Gesture::RealTime(true), Gesture::Click(1e9, 0.0)];
+        let more =
+            [Gesture::Resize(0.0), Gesture::End(true), Gesture::Step(true), Gesture::End(false), Gesture::Step(false)];
         for gesture in
-            gestures
-                .into_iter()
-                .chain(more)
-                .chain([Gesture::Zoom(1e30, None), Gesture::RealTime(false), Gesture::Fit])
+            gestures.into_iter().chain(more).chain([Gesture::Zoom(1e30, None), Gesture::RealTime(false), Gesture::Fit])
         {
             let paths = Shown::after(&mut session, gesture).frame.picture.paths;
             assert!(
@@ -188,16 +133,8 @@ fn no_gap_is_named_while_the_old_leader_still_leads() {
         };
         let mut files = Files::default();
         files.add("run.jsonl", rows.map(line).concat().into_bytes()).unwrap();
-        let shown = Shown::after(
-            &mut Session::open(files, None, |_| ()).unwrap(),
-            Gesture::Resize(1_200.0),
-        );
-        shown
-            .frame
-            .picture
-            .labels
-            .iter()
-            .any(|label| label.text.starts_with("no leader"))
+        let shown = Shown::after(&mut Session::open(files, None, |_| ()).unwrap(), Gesture::Resize(1_200.0));
+        shown.frame.picture.labels.iter().any(|label| label.text.starts_with("no leader"))
     };
     assert_eq!((names_a_gap(1), names_a_gap(9)), (true, false));
 }
@@ -211,11 +148,7 @@ fn a_leader_that_is_elected_again_is_no_change() {
     let line = |(node, term)| format!("10:00:0{term}.0 raft: {node} became leader at term {term}\n");
     let report = report_of(&[(1, 2), (2, 3), (1, 4), (1, 5)].map(line).concat());
     assert_eq!(report.headline, "1 leads term 5, since 10:00:05.000.");
-    assert!(
-        report.summary.contains("The leader changed 2 times."),
-        "{}",
-        report.summary
-    );
+    assert!(report.summary.contains("The leader changed 2 times."), "{}", report.summary);
 }
 
 #[test]
@@ -224,11 +157,7 @@ fn a_suspicion_before_the_first_violation_is_in_the_first_answer() {
         "000100 LEAD S0 became leader in T1\n000200 LOG1 S0 T1 has [{0 <nil>} {1 7}]\n000300 LOG1 S0 T1 has [{0 <nil>} {1 8}]\n\
          000400 LEAD S0 became leader in T1\napply error: commit index=1 server=1 8 != server=2 7\n",
     );
-    assert!(
-        report.is_broken && report.summary.contains("Before that, S0 may have broken"),
-        "{}",
-        report.summary
-    );
+    assert!(report.is_broken && report.summary.contains("Before that, S0 may have broken"), "{}", report.summary);
 }
 
 fn session_of(text: &str, patterns: Option<&str>) -> Session {
@@ -243,10 +172,7 @@ fn a_doubt_comes_first_and_its_offer_leads_to_the_evidence() {
     let report = report_of(text);
     assert!(report.headline.starts_with("The guessed patterns find no line"));
     assert!(report.summary.contains("TestMine"));
-    let shown = Shown::of(&mut session_of(
-        text,
-        Some(&report.patterns.unwrap().offers[0].patterns),
-    ));
+    let shown = Shown::of(&mut session_of(text, Some(&report.patterns.unwrap().offers[0].patterns)));
     assert!(shown.report.summary.contains("S0 and S1 are both leaders of term 2"));
     assert!(shown.line().contains("S1 T2"));
     assert!(report_of("--- FAIL: TestMine (0.1s)\n").headline.contains("TestMine"));
@@ -260,10 +186,7 @@ fn the_view_opens_at_the_evidence_with_the_entry_of_the_verdict() {
     let mut session = session_of(&format!("S0 T1 leads\n{}{}{later}", log(7), log(8)), Some(patterns));
     let first = Shown::of(&mut session);
     assert!(first.report.summary.contains("entry 15") && first.frame.indexes.contains(&15));
-    assert_ne!(
-        Shown::after(&mut session, Gesture::Fit).frame.picture,
-        first.frame.picture
-    );
+    assert_ne!(Shown::after(&mut session, Gesture::Fit).frame.picture, first.frame.picture);
 }
 
 #[test]
@@ -275,26 +198,14 @@ fn a_stall_is_the_headline_and_the_view_begins_at_its_messages() {
         serde_json::json!({ "version": 1, "node": "", "kind": "failure", "time": 9, "text": "no leader" }),
     ];
     let mut files = Files::default();
-    files
-        .add("red.jsonl", records.map(|it| it.to_string()).join("\n").into_bytes())
-        .unwrap();
+    files.add("red.jsonl", records.map(|it| it.to_string()).join("\n").into_bytes()).unwrap();
     let shown = Shown::of(&mut Session::open(files, None, |_| ()).unwrap());
-    assert!(
-        shown
-            .report
-            .headline
-            .starts_with("A lead, not proven: progress stops at"),
-        "{:?}",
-        shown.report
-    );
+    assert!(shown.report.headline.starts_with("A lead, not proven: progress stops at"), "{:?}", shown.report);
     assert_eq!(shown.report.stall.unwrap().text, "It never asks.");
     let cards = Vec::from_iter(shown.lines.unwrap().original.lines().map(viewer::message_card::cards));
     let names =
         |card: &viewer::message_card::MessageCard| Vec::from_iter(card.fields.iter().map(|(name, ..)| name.clone()));
-    assert_eq!(
-        Vec::from_iter(cards[0].iter().map(names)),
-        [["Term", "Own"], ["Term", "VoteGranted"]]
-    );
+    assert_eq!(Vec::from_iter(cards[0].iter().map(names)), [["Term", "Own"], ["Term", "VoteGranted"]]);
     assert_eq!(cards[0][1].fields[1].2, "whether the candidate has this vote");
     assert_eq!(cards[1], []);
     let vote = viewer::message_card::cards(r#"Ask {"LastLogTerm":1} → reply {"Success":false}"#);
@@ -328,10 +239,7 @@ fn samples() -> Vec<Vec<(String, String)>> {
         let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
         let named = |path: std::path::PathBuf| {
             let name = path.file_name().unwrap().to_str().unwrap();
-            (
-                format!("home/{}/{name}", SECRETS[0]),
-                fs::read_to_string(&path).unwrap(),
-            )
+            (format!("home/{}/{name}", SECRETS[0]), fs::read_to_string(&path).unwrap())
         };
         let mut files: Vec<_> = paths.map(named).collect();
         files.sort();
@@ -402,24 +310,13 @@ fn a_link_and_a_page_have_the_same_leaders_and_verdicts_but_no_unused_word() {
             }
             let got = Shown::of(&mut Session::open(files, None, |_| ()).unwrap());
             let answers = |shown: &Shown| {
-                let Report {
-                    leaders, guarantees, ..
-                } = &shown.report;
+                let Report { leaders, guarantees, .. } = &shown.report;
                 let leaders = leaders.iter().map(|leader| {
                     let line = leader.title.source.as_ref().map(|source| source.label.clone());
-                    (
-                        leader.at.clone(),
-                        leader.title.text.clone(),
-                        leader.reason.text.clone(),
-                        line,
-                    )
+                    (leader.at.clone(), leader.title.text.clone(), leader.reason.text.clone(), line)
                 });
                 let verdicts = guarantees.iter().map(|judged| judged.verdict);
-                (
-                    Vec::from_iter(leaders),
-                    Vec::from_iter(verdicts),
-                    shown.report.runs.clone(),
-                )
+                (Vec::from_iter(leaders), Vec::from_iter(verdicts), shown.report.runs.clone())
             };
             assert_eq!(answers(&got), answers(&sent), "{name}");
             assert_eq!(got.frame.nodes, sent.frame.nodes, "{name}");
@@ -432,16 +329,10 @@ fn a_failed_test_shares_its_last_message_but_not_its_earlier_remarks() {
     let roles: String = (0..12)
         .map(|step| {
             let role = ["candidate", "leader", "follower"][step % 3];
-            format!(
-                "10:00:{step:02}.000 S{} T{} became {role}\n",
-                step / 3 % 3,
-                1 + step / 3
-            )
+            format!("10:00:{step:02}.000 S{} T{} became {role}\n", step / 3 % 3, 1 + step / 3)
         })
         .collect();
-    let remarks = SECRETS
-        .map(|secret| format!("    setup_test.go:10: using password {secret}\n"))
-        .concat();
+    let remarks = SECRETS.map(|secret| format!("    setup_test.go:10: using password {secret}\n")).concat();
     let message = "    test_test.go:55: the log is too long\n";
     let head = "--- FAIL: TestElection (3.0s)\n";
     for end in [[head, &remarks, message], [&remarks, message, head]] {

@@ -66,9 +66,7 @@ pub fn usage(process: u32) -> Usage {
 /// Returns the process that holds a lock and has this folder open. Only Linux reports it (`man 5 proc_locks`).
 pub fn lock_holder(folder: &Path) -> Option<u32> {
     let (folder, locks) = (folder.canonicalize().ok()?, fs::read_to_string("/proc/locks").ok()?);
-    let mut holders = locks
-        .lines()
-        .filter_map(|line| line.split_whitespace().nth(4)?.parse().ok());
+    let mut holders = locks.lines().filter_map(|line| line.split_whitespace().nth(4)?.parse().ok());
     holders.find(|pid| {
         let mut open = fs::read_dir(format!("/proc/{pid}/fd")).into_iter().flatten().flatten();
         open.any(|file| fs::read_link(file.path()).is_ok_and(|path| path == folder))
@@ -85,9 +83,7 @@ pub(crate) fn processes() -> Vec<Process> {
     let entries = fs::read_dir("/proc").into_iter().flatten().flatten();
     let ids = entries.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok());
     let stats = ids.filter_map(|id| fs::read(format!("/proc/{id}/stat")).ok());
-    stats
-        .filter_map(|stat| parse_process(&String::from_utf8_lossy(&stat)))
-        .collect()
+    stats.filter_map(|stat| parse_process(&String::from_utf8_lossy(&stat))).collect()
 }
 
 /// Returns the value of the first line `name: value` of a file.
@@ -110,11 +106,7 @@ fn parse_process(stat: &str) -> Option<Process> {
     let (name, fields) = rest.rsplit_once(") ")?;
     let mut fields = fields.split(' ');
     fields.next().filter(|state| !["Z", "X"].contains(state))?;
-    Some(Process {
-        id: id.parse().ok()?,
-        parent: fields.next()?.parse().ok()?,
-        name: name.to_owned(),
-    })
+    Some(Process { id: id.parse().ok()?, parent: fields.next()?.parse().ok()?, name: name.to_owned() })
 }
 
 /// Returns the processor time in `/proc/PID/stat`, in user mode and in the kernel.
@@ -129,16 +121,8 @@ fn parse_processor_time(stat: &str) -> Option<Duration> {
 fn parse_processor_ticks(stat: &str) -> Option<ProcessorTicks> {
     let line = stat.lines().next()?.strip_prefix("cpu ")?;
     // The columns are user, nice, system, idle, iowait, irq, softirq and steal. The next ones are already part of user and nice.
-    let ticks: Vec<u64> = line
-        .split_whitespace()
-        .take(8)
-        .map_while(|ticks| ticks.parse().ok())
-        .collect();
-    Some(ProcessorTicks {
-        all: ticks.iter().sum(),
-        stolen: *ticks.get(7)?,
-        idle: ticks.get(3..5)?.iter().sum(),
-    })
+    let ticks: Vec<u64> = line.split_whitespace().take(8).map_while(|ticks| ticks.parse().ok()).collect();
+    Some(ProcessorTicks { all: ticks.iter().sum(), stolen: *ticks.get(7)?, idle: ticks.get(3..5)?.iter().sum() })
 }
 
 #[cfg(test)]

@@ -66,10 +66,7 @@ pub fn resident_bytes(process: u32) -> Option<u64> {
 
 /// Returns the resources that a process has used. `ps` reports only its processor time.
 pub fn usage(process: u32) -> Usage {
-    Usage {
-        processor: column_of(process, "time=").and_then(|time| parse_time(&time)),
-        ..Usage::default()
-    }
+    Usage { processor: column_of(process, "time=").and_then(|time| parse_time(&time)), ..Usage::default() }
 }
 
 /// Returns `None`: macOS does not report who holds a lock on a whole file.
@@ -124,10 +121,7 @@ fn output(program: &str, arguments: &[&str]) -> io::Result<String> {
 fn command(program: &str, arguments: &[&str]) -> Command {
     let mut command = Command::new(program);
     command.args(arguments).env("LC_ALL", "C");
-    command
-        .stdin(Stdio::null())
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null());
+    command.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null());
     command
 }
 

@@ -41,9 +41,7 @@ fn needs_unix<T>() -> io::Result<T> {
 pub fn run_main<T: Send>(main: impl FnOnce() -> T + Send) -> T {
     thread::scope(|scope| {
         let thread = thread::Builder::new().name("main".to_owned()).stack_size(STACK_BYTES);
-        let thread = thread
-            .spawn_scoped(scope, main)
-            .expect("a new process can start a thread");
+        let thread = thread.spawn_scoped(scope, main).expect("a new process can start a thread");
         thread.join().unwrap_or_else(|why| panic::resume_unwind(why))
     })
 }
@@ -84,10 +82,7 @@ pub fn host_name() -> io::Result<String> {
 
 /// Describes this machine, as far as the environment does.
 pub fn machine() -> Machine {
-    Machine {
-        processor: env::var("PROCESSOR_IDENTIFIER").ok(),
-        ..Machine::default()
-    }
+    Machine { processor: env::var("PROCESSOR_IDENTIFIER").ok(), ..Machine::default() }
 }
 
 /// Returns `None`: only Linux reports the time that other virtual machines use.

@@ -293,10 +293,7 @@ impl Writer {
         fs::create_dir_all(system::folder_of(&self.state_file))?;
         let stamped = |stamp| {
             let state = self.state.clone()?;
-            Some(State {
-                stamp: Some(stamp),
-                ..state
-            })
+            Some(State { stamp: Some(stamp), ..state })
         };
         self.text = stamp::write_with(&self.state_file, stamped)?;
         if let Some(origin_file) = &self.origin_file {

@@ -73,10 +73,7 @@ impl AddressBook {
         // The file of an earlier version may lack the epoch, too.
         let is_named = learned.history.is_some() && !learned.members.is_empty();
         let choice = Choice {
-            present: is_named.then(|| History {
-                epoch: learned.epoch,
-                name: learned.history.clone(),
-            }),
+            present: is_named.then(|| History { epoch: learned.epoch, name: learned.history.clone() }),
             former: learned.former.clone(),
             follows_founding: config.storage == StorageKind::Memory,
         };
@@ -132,13 +129,7 @@ impl AddressBook {
             let mut members = members;
             if !roster.is_from_leader() {
                 // A follower can be far behind, so only a leader makes the client forget a node.
-                members.extend(
-                    known
-                        .members
-                        .iter()
-                        .filter(|node| roster.member(node.id).is_none())
-                        .cloned(),
-                );
+                members.extend(known.members.iter().filter(|node| roster.member(node.id).is_none()).cloned());
                 members.sort_by_key(|node| node.id);
             }
             known.index = roster.configuration_index;
@@ -159,11 +150,7 @@ impl AddressBook {
     pub(crate) fn note_leader(&self, node: NodeId, leader: Option<u8>) {
         let leaders = &mut self.hints().leaders;
         leaders.remove(&node);
-        leaders.extend(
-            leader
-                .filter(|leader| *leader != node.0)
-                .map(|leader| (node, NodeId(leader))),
-        );
+        leaders.extend(leader.filter(|leader| *leader != node.0).map(|leader| (node, NodeId(leader))));
     }
 
     /// Returns the leader that each follower has last named.
@@ -222,11 +209,7 @@ impl AddressBook {
     /// Returns the latest known members, in rising order.
     pub fn members(&self) -> Vec<Member> {
         let learned = self.learned.borrow().members.clone();
-        if learned.is_empty() {
-            self.config.nodes.clone()
-        } else {
-            learned
-        }
+        if learned.is_empty() { self.config.nodes.clone() } else { learned }
     }
 
     /// Reports whether a node is among the latest known members.
@@ -236,11 +219,7 @@ impl AddressBook {
 
     /// Returns the founders and the latest known members.
     pub(crate) fn ids(&self) -> BTreeSet<NodeId> {
-        self.members()
-            .iter()
-            .chain(&self.config.nodes)
-            .map(|node| node.id)
-            .collect()
+        self.members().iter().chain(&self.config.nodes).map(|node| node.id).collect()
     }
 
     /// Returns the addresses at which a node may be, the most likely first.
@@ -266,10 +245,7 @@ pub(crate) fn stored(config: &ClusterConfig) -> Learned {
 
 /// Returns the addresses that a node has left in its folder for data: its own, and those of the last members that it knew.
 pub fn contacts_in(config: &ClusterConfig, folder: &Path) -> Vec<(String, u16)> {
-    let config = ClusterConfig {
-        folder: folder.to_owned(),
-        ..config.clone()
-    };
+    let config = ClusterConfig { folder: folder.to_owned(), ..config.clone() };
     let joined = config.joined().into_iter().filter_map(|id| config.node(id).ok());
     let nodes = joined.chain(stored(&config).members);
     nodes.map(|node| (node.host, node.port)).collect()

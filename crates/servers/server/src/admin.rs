@@ -52,9 +52,7 @@ pub async fn list(book: &AddressBook, patience: Duration) -> Result<Roster, Memb
         return Ok(roster);
     }
     let latest = search.rosters.values().max_by_key(|roster| roster.configuration_index);
-    latest
-        .cloned()
-        .ok_or_else(|| MemberRequestError::Unavailable(no_leader(search)))
+    latest.cloned().ok_or_else(|| MemberRequestError::Unavailable(no_leader(search)))
 }
 
 /// Sends an order to the leader, and retries until the leader has accepted or refused it.
@@ -73,9 +71,7 @@ pub async fn submit(
         loop {
             let (mut leader, roster) = leader(book, &mut search).await;
             let earlier = open.clone();
-            let request = earlier
-                .clone()
-                .map_or_else(|| wanted.request(&book.config, &roster), Ok)?;
+            let request = earlier.clone().map_or_else(|| wanted.request(&book.config, &roster), Ok)?;
             if let (MemberRequest::Add(newcomers, _), None, false) = (wanted, &earlier, book.is_joining) {
                 aliases::check(&book.config, newcomers, &roster.nodes()).await?;
             }
@@ -128,29 +124,22 @@ pub async fn follow(
     };
     let ended = timeout(patience, watched).await;
     ended.unwrap_or_else(|_| {
-        last.map(|last| (last, false))
-            .ok_or_else(|| MemberRequestError::Unknown(no_leader(search)))
+        last.map(|last| (last, false)).ok_or_else(|| MemberRequestError::Unknown(no_leader(search)))
     })
 }
 
 fn has_reached(roster: &Roster, goals: &Goals) -> Result<bool, MemberRequestError> {
     let mut has_reached = true;
     for &(id, wanted) in goals {
-        let (standing, goal) = roster
-            .member(id)
-            .map_or((Part::Outside, Part::Outside), |node| (node.standing, node.goal));
+        let (standing, goal) =
+            roster.member(id).map_or((Part::Outside, Part::Outside), |node| (node.standing, node.goal));
         if goal != wanted.into() {
-            return Err(MemberRequestError::Conflict(format!(
-                "a later change has given {id} another goal"
-            )));
+            return Err(MemberRequestError::Conflict(format!("a later change has given {id} another goal")));
         }
         has_reached &= standing == goal;
     }
     // The plan of another change can wait for its newcomer for ever. All other steps of a change are short.
-    let is_planned = roster
-        .members
-        .iter()
-        .any(|node| (node.standing, node.goal) == (Part::Learner, Part::Voter));
+    let is_planned = roster.members.iter().any(|node| (node.standing, node.goal) == (Part::Learner, Part::Voter));
     Ok(has_reached && (!roster.is_changing || is_planned || goals.is_empty()))
 }
 

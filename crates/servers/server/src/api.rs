@@ -212,10 +212,7 @@ async fn create(State(api): State<Arc<Api>>, headers: HeaderMap, request: Reques
 )]
 async fn find(State(api): State<Arc<Api>>, Path(label): Path<String>) -> Result<Response, Problem> {
     let label = Label(number("label", &label)?);
-    match api
-        .submit(Operation::Read(Read::GetQid { label }), &HeaderMap::new())
-        .await?
-    {
+    match api.submit(Operation::Read(Read::GetQid { label }), &HeaderMap::new()).await? {
         Answer::Qid(QueueId(qid)) => Ok(axum::Json(Queue { qid }).into_response()),
         _ => Err(unexpected()),
     }
@@ -240,9 +237,7 @@ async fn push(
     let pushed = items.len();
     let write = Write::push(qid, items.iter().map(|item| item.0).collect());
     let write = write.ok_or_else(|| {
-        Problem::bad_request(&format!(
-            "items: one push adds 1 to {ITEMS_AT_ONCE_MAX} items, not {pushed}"
-        ))
+        Problem::bad_request(&format!("items: one push adds 1 to {ITEMS_AT_ONCE_MAX} items, not {pushed}"))
     })?;
     match api.submit(Operation::Write(write), &headers).await? {
         Answer::Pushed => Ok((StatusCode::CREATED, axum::Json(Pushed { pushed })).into_response()),
@@ -278,10 +273,7 @@ async fn pop(
     if delivery(query.as_deref())?.is_none() && !keys::is_in(&headers) {
         return Err(Problem::key_missing(&Curl::of(&api, &headers).pop(qid, is_text)?));
     }
-    item(
-        api.submit(Operation::Write(Write::Pop { qid }), &headers).await?,
-        is_text,
-    )
+    item(api.submit(Operation::Write(Write::Pop { qid }), &headers).await?, is_text)
 }
 
 /// Returns the oldest item of a queue, which stays in the queue.
@@ -310,10 +302,7 @@ async fn top(
 )]
 async fn size(State(api): State<Arc<Api>>, Path(qid): Path<String>) -> Result<Response, Problem> {
     let qid = queue(&qid)?;
-    match api
-        .submit(Operation::Read(Read::Qsize { qid }), &HeaderMap::new())
-        .await?
-    {
+    match api.submit(Operation::Read(Read::Qsize { qid }), &HeaderMap::new()).await? {
         Answer::Size(size) => Ok(axum::Json(Size { size }).into_response()),
         _ => Err(unexpected()),
     }
@@ -372,13 +361,7 @@ fn number<T: std::str::FromStr>(what: &str, text: &str) -> Result<T, Problem> {
 async fn read_body<T: DeserializeOwned>(api: &Api, request: Request) -> Result<T, Problem> {
     let kind = request.headers().get(header::CONTENT_TYPE);
     let kind = kind.and_then(|kind| kind.to_str().ok()).unwrap_or_default();
-    if !kind
-        .split(';')
-        .next()
-        .unwrap_or_default()
-        .trim()
-        .eq_ignore_ascii_case("application/json")
-    {
+    if !kind.split(';').next().unwrap_or_default().trim().eq_ignore_ascii_case("application/json") {
         return Err(Problem::not_json());
     }
     body::parse(&read_bytes(api, request).await?).map_err(|why| Problem::bad_request(&why))
@@ -403,12 +386,7 @@ async fn read_bytes(api: &Api, request: Request) -> Result<Bytes, Problem> {
 
 impl Api {
     pub(crate) fn new(book: AddressBook, access: Access, shutdown: Shutdown) -> Arc<Api> {
-        Arc::new(Api {
-            book,
-            access,
-            shutdown,
-            client: OnceLock::new(),
-        })
+        Arc::new(Api { book, access, shutdown, client: OnceLock::new() })
     }
 
     /// Returns the client of the cluster.

@@ -35,11 +35,7 @@ pub(crate) struct Call {
 impl Call {
     /// Returns a request for a call to this node.
     pub(crate) fn to(node: &Member) -> Result<Call, String> {
-        Ok(Call {
-            host: node.host.clone(),
-            port: node.port,
-            word: u64::from_le_bytes(system::random()?),
-        })
+        Ok(Call { host: node.host.clone(), port: node.port, word: u64::from_le_bytes(system::random()?) })
     }
 
     /// Returns the text message that asks for the call.

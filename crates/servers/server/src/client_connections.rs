@@ -53,12 +53,7 @@ impl ClientConnections {
             let _ = sender.try_send(ToClient::Leading { term });
         }
         inner.open.insert(number, sender);
-        ClientConnection {
-            all: self,
-            number,
-            requests: 0,
-            messages,
-        }
+        ClientConnection { all: self, number, requests: 0, messages }
     }
 
     /// Sends a reply to the client that made the request. Does not wait for a client that has left or does not read.
@@ -94,9 +89,7 @@ impl ClientConnections {
         }
         inner.leading = term;
         if let Some(term) = term {
-            inner
-                .open
-                .retain(|_, sender| sender.try_send(ToClient::Leading { term }).is_ok());
+            inner.open.retain(|_, sender| sender.try_send(ToClient::Leading { term }).is_ok());
         }
     }
 

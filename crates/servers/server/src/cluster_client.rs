@@ -125,9 +125,8 @@ impl ClusterClient {
     fn new(book: AddressBook, listener: Listener) -> Result<(ClusterClient, impl Future<Output = ()>), String> {
         let (sender, events) = queue::unbounded_channel();
         let network_events = sender.clone();
-        let network = network::connect_to_all(book.clone(), move |event| {
-            network_events.send(Event::Network(event)).is_ok()
-        });
+        let network =
+            network::connect_to_all(book.clone(), move |event| network_events.send(Event::Network(event)).is_ok());
         let (unreachable, reported) = (UnavailableNodes::default(), UnavailableNodes::default());
         let clients = Clients {
             members: Vec::new(),
@@ -148,12 +147,7 @@ impl ClusterClient {
                 () = network => {}
             }
         };
-        let client = ClusterClient {
-            events: Arc::new(EventSender(sender)),
-            book,
-            unreachable,
-            reported,
-        };
+        let client = ClusterClient { events: Arc::new(EventSender(sender)), book, unreachable, reported };
         Ok((client, work))
     }
 
@@ -194,12 +188,7 @@ impl ClusterClient {
         callback: impl FnOnce(OperationResult) + Send + 'static,
     ) {
         let caller = Caller::Callback(Box::new(callback));
-        self.enqueue(Submission {
-            operation,
-            name,
-            patience,
-            caller,
-        });
+        self.enqueue(Submission { operation, name, patience, caller });
     }
 
     /// Submits an operation like [`ClusterClient::start`], and returns the receiver of its result. Once that is dropped, the operation is
@@ -212,12 +201,7 @@ impl ClusterClient {
     ) -> oneshot::Receiver<(OperationResult, Option<KeyNote>)> {
         let (sender, result) = oneshot::channel();
         let caller = Caller::Task(sender);
-        self.enqueue(Submission {
-            operation,
-            name,
-            patience,
-            caller,
-        });
+        self.enqueue(Submission { operation, name, patience, caller });
         result
     }
 
@@ -448,13 +432,7 @@ impl Clients {
         let is_reused = self.slots.get(position).is_some_and(|slot| !slot.is_single) && !is_single;
         if !is_reused {
             let client = self.new_client(position as u16, submission.name);
-            let slot = ClientSlot {
-                client,
-                is_single,
-                work: None,
-                last_request: None,
-                note: None,
-            };
+            let slot = ClientSlot { client, is_single, work: None, last_request: None, note: None };
             match self.slots.get_mut(position) {
                 Some(old) => *old = slot,
                 None => self.slots.push(slot),

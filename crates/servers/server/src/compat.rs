@@ -6,15 +6,8 @@ use raft_core::{LogIndex, NodeId, Term};
 
 /// Returns the promise that a state file without the key `promised` implies, checked against the data of its node.
 pub(crate) fn implied_promise(term: Term, committed: LogIndex, voters: Vec<NodeId>, data: StoredCopy<'_>) -> Promise {
-    let mut promise = Promise {
-        term,
-        committed: EntryId {
-            index: committed,
-            term: Term(0),
-        },
-        voters,
-        ..Promise::default()
-    };
+    let mut promise =
+        Promise { term, committed: EntryId { index: committed, term: Term(0) }, voters, ..Promise::default() };
     promise.hold_against(data);
     // Such a file can have a term that was never flushed.
     promise.lack.take_if(|lack| *lack == Lack::Vote);

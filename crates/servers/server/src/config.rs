@@ -185,19 +185,10 @@ impl ClusterConfig {
         let raw: RawConfig = toml::from_str(text).map_err(|error| {
             let start = error.span().map_or(0, |span| span.start);
             let line = text.get(..start).unwrap_or(text).matches('\n').count() + 1;
-            let mut letters = text
-                .lines()
-                .nth(line - 1)
-                .unwrap_or_default()
-                .chars()
-                .take_while(|letter| *letter != '#');
-            if let Some(space) = letters
-                .find(|letter| letter.is_whitespace() && !letter.is_ascii())
-                .map(u32::from)
-            {
-                return ConfigError(format!(
-                    "line {line} has a special space (U+{space:04X}): type an ordinary one"
-                ));
+            let mut letters =
+                text.lines().nth(line - 1).unwrap_or_default().chars().take_while(|letter| *letter != '#');
+            if let Some(space) = letters.find(|letter| letter.is_whitespace() && !letter.is_ascii()).map(u32::from) {
+                return ConfigError(format!("line {line} has a special space (U+{space:04X}): type an ordinary one"));
             }
             let what: Vec<&str> = error.message().lines().collect();
             ConfigError(format!("line {line}: {}", what.join(" ")))
@@ -214,30 +205,20 @@ impl ClusterConfig {
             (None, None) => String::new(),
         };
         if !secret.is_empty() && secret.chars().count() < SECRET_LENGTH_MIN {
-            return refused(&format!(
-                "secret: use at least {SECRET_LENGTH_MIN} characters, or remove it"
-            ));
+            return refused(&format!("secret: use at least {SECRET_LENGTH_MIN} characters, or remove it"));
         }
-        let RawTiming {
-            election_min_ms,
-            election_max_ms,
-            heartbeat_ms,
-        } = raw.timing;
+        let RawTiming { election_min_ms, election_max_ms, heartbeat_ms } = raw.timing;
         let ms = |ms: u64| Duration(ms.saturating_mul(1_000));
         let timing = Timing {
             election_min: ms(election_min_ms),
             election_max: ms(election_max_ms),
             heartbeat: ms(heartbeat_ms),
         };
-        timing
-            .check()
-            .map_err(|error| ConfigError(format!("timing: {error}")))?;
+        timing.check().map_err(|error| ConfigError(format!("timing: {error}")))?;
         if raw.http_token.as_ref().is_some_and(|token| {
             token.len() < SECRET_LENGTH_MIN || !token.bytes().all(|letter| letter.is_ascii_graphic())
         }) {
-            return refused(&format!(
-                "http_token: use at least {SECRET_LENGTH_MIN} ASCII characters, without spaces"
-            ));
+            return refused(&format!("http_token: use at least {SECRET_LENGTH_MIN} ASCII characters, without spaces"));
         }
         if raw.compact_after == 0 {
             return refused("compact_after: use at least 1");
@@ -279,11 +260,7 @@ impl ClusterConfig {
     pub fn member(&self, id: NodeId) -> Result<&Member, ConfigError> {
         self.nodes.iter().find(|node| node.id == id).ok_or_else(|| {
             let ids: Vec<String> = self.nodes.iter().map(|node| node.id.0.to_string()).collect();
-            ConfigError(format!(
-                "there is no node {}: cluster.toml has {}",
-                id.0,
-                ids.join(", ")
-            ))
+            ConfigError(format!("there is no node {}: cluster.toml has {}", id.0, ids.join(", ")))
         })
     }
 
@@ -347,10 +324,7 @@ pub fn spare_addresses(nodes: usize) -> Result<Vec<(String, u16)>, ConfigError> 
 }
 
 fn free_addresses_from(first: u16, nodes: usize) -> Result<Vec<(String, u16)>, ConfigError> {
-    let addresses: Vec<_> = free_ports(first)
-        .take(nodes)
-        .map(|port| ("127.0.0.1".to_owned(), port))
-        .collect();
+    let addresses: Vec<_> = free_ports(first).take(nodes).map(|port| ("127.0.0.1".to_owned(), port)).collect();
     if addresses.len() < nodes {
         return refused("127.0.0.1 has too few free ports");
     }
@@ -370,19 +344,12 @@ pub fn new_cluster_toml(
     encryption: Encryption,
 ) -> Result<String, ConfigError> {
     let random = system::random::<64>().map_err(ConfigError)?;
-    let hex = |bytes: &[u8]| {
-        bytes
-            .iter()
-            .fold(String::new(), |text, byte| format!("{text}{byte:02x}"))
-    };
+    let hex = |bytes: &[u8]| bytes.iter().fold(String::new(), |text, byte| format!("{text}{byte:02x}"));
     let (name, random) = random.split_at(8);
     let (secret, token) = random.split_at(32);
     // So many processes on one machine take turns, and would receive heartbeats too late.
-    let (election_min, election_max, heartbeat) = if addresses.len() > USUAL_TIMING_NODES_MAX {
-        (1_000, 5_000, 300)
-    } else {
-        (150, 300, 50)
-    };
+    let (election_min, election_max, heartbeat) =
+        if addresses.len() > USUAL_TIMING_NODES_MAX { (1_000, 5_000, 300) } else { (150, 300, 50) };
     let mut text = format!(
         "# The configuration of an FTQueue cluster. All machines need the same file.\n\
          # `ftq node --config cluster.toml --id 1` runs node 1, `ftq client --config cluster.toml` sends operations to the cluster.\n\n\
@@ -454,11 +421,8 @@ fn features(switches: &BTreeMap<String, bool>) -> Result<Features, ConfigError> 
         Features::default(),
         |features, (name, is_on)| {
             let Some(feature) = Feature::ALL.iter().find(|feature| feature.name() == name) else {
-                let names: Vec<&str> = Feature::ALL
-                    .iter()
-                    .map(|feature| feature.name())
-                    .chain([FAST_FAILOVER])
-                    .collect();
+                let names: Vec<&str> =
+                    Feature::ALL.iter().map(|feature| feature.name()).chain([FAST_FAILOVER]).collect();
                 return refused(&format!("extensions: unknown key {name:?}: use {}", names.join(", ")));
             };
             Ok(features.with(*feature, *is_on))
@@ -475,10 +439,7 @@ pub fn parse_address(text: &str) -> Result<(String, Option<u16>), String> {
     let (host, port) = match text.rsplit_once(':') {
         Some((host, port)) if !host.contains(':') || host.ends_with(']') => {
             let number = port.parse().ok().filter(|port| *port > 0);
-            (
-                host,
-                Some(number.ok_or_else(|| format!("{port:?} is not a port: use 1 to 65535"))?),
-            )
+            (host, Some(number.ok_or_else(|| format!("{port:?} is not a port: use 1 to 65535"))?))
         }
         _ => (text, None),
     };

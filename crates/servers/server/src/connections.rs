@@ -94,10 +94,7 @@ pub(crate) fn cannot_write(why: &str) -> String {
 /// Sends the node a request, as a client does. Returns the reply, or `None` if the node does not keep up.
 pub(crate) async fn ask_node(context: &ConnectionContext, body: Request) -> Option<Reply> {
     let mut client = context.clients.open();
-    let message = ToNode::Request {
-        request: client.next_request(),
-        body,
-    };
+    let message = ToNode::Request { request: client.next_request(), body };
     context.node.try_send(Arrival::Message(Box::new(message), None)).ok()?;
     loop {
         if let ToClient::Reply { reply, .. } = client.messages.recv().await? {
@@ -117,18 +114,16 @@ async fn upgrade(
     if headers.contains_key(header::ORIGIN) {
         return (StatusCode::FORBIDDEN, "web pages cannot connect to a node\n").into_response();
     }
-    upgrade
-        .read_buffer_size(READ_BYTES)
-        .max_message_size(FRAME_BYTES_MAX)
-        .max_frame_size(FRAME_BYTES_MAX)
-        .on_upgrade(|socket| async move {
+    upgrade.read_buffer_size(READ_BYTES).max_message_size(FRAME_BYTES_MAX).max_frame_size(FRAME_BYTES_MAX).on_upgrade(
+        |socket| async move {
             if let Err(why) = serve_socket(&context, socket).await
                 && why != left()
                 && reasons.is_due(&why.0, Instant::now())
             {
                 tracing::info!("a connection ended: {why}");
             }
-        })
+        },
+    )
 }
 
 async fn serve_socket(context: &ConnectionContext, mut socket: WebSocket) -> Result<(), Refusal> {
@@ -204,9 +199,7 @@ async fn judge_peer(context: &ConnectionContext, id: NodeId, peer: &Introduction
 async fn receive_text(socket: &mut WebSocket) -> Result<String, Refusal> {
     match receive(socket).await {
         Some(Ok(Message::Text(text))) => Ok(text.as_str().to_owned()),
-        Some(Ok(_)) => Err(Refusal(
-            "the other end does not use the handshake of FTQueue".to_owned(),
-        )),
+        Some(Ok(_)) => Err(Refusal("the other end does not use the handshake of FTQueue".to_owned())),
         Some(Err(why)) => Err(why),
         None => Err(left()),
     }

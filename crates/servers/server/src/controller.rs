@@ -58,9 +58,7 @@ pub fn serve(file: &Path, engine: &Path) -> Result<(), String> {
         let (config, project) = (Arc::clone(&config), Arc::clone(&project));
         system::spawn("start of a node", move || {
             // The page may have closed the connection.
-            let _ = answer(page, |id| {
-                project.start(&config.member(id).map_err(|error| error.to_string())?.host)
-            });
+            let _ = answer(page, |id| project.start(&config.member(id).map_err(|error| error.to_string())?.host));
         })?;
     }
 }
@@ -104,16 +102,10 @@ impl Project {
     /// Finds the project of the container in which this process runs.
     fn find(engine: &Path) -> Result<Project, String> {
         let me = system::name()?;
-        let mut project = Project {
-            engine: engine.to_owned(),
-            name: String::new(),
-        };
+        let mut project = Project { engine: engine.to_owned(), name: String::new() };
         let found = project.request(&Method::GET, &format!("/containers/{me}/json"))?;
-        let name = found
-            .pointer("/Config/Labels")
-            .and_then(|labels| labels.get(PROJECT)?.as_str());
-        name.ok_or("this container does not belong to a Compose project")?
-            .clone_into(&mut project.name);
+        let name = found.pointer("/Config/Labels").and_then(|labels| labels.get(PROJECT)?.as_str());
+        name.ok_or("this container does not belong to a Compose project")?.clone_into(&mut project.name);
         Ok(project)
     }
 
@@ -126,14 +118,9 @@ impl Project {
         };
         let container = all.as_array().and_then(|all| all.iter().find(is_it));
         let id = container.and_then(|container| container.get("Id")?.as_str());
-        let id = id.ok_or_else(|| {
-            format!(
-                "the Compose project {} has no container of the service {service}",
-                self.name
-            )
-        })?;
-        self.request(&Method::POST, &format!("/containers/{id}/start"))
-            .map(drop)
+        let id =
+            id.ok_or_else(|| format!("the Compose project {} has no container of the service {service}", self.name))?;
+        self.request(&Method::POST, &format!("/containers/{id}/start")).map(drop)
     }
 
     /// Sends a request to the engine. Returns its answer, or `null` if that is not JSON.

@@ -100,18 +100,16 @@ async fn try_to_connect(
     let mut limits = WebSocketConfig::default().read_buffer_size(READ_BYTES);
     (limits.max_message_size, limits.max_frame_size) = (Some(bytes_max), Some(bytes_max));
     let (mut socket, _) =
-        client_async_with_config(address, stream, Some(limits))
-            .await
-            .map_err(|error| match error {
-                tungstenite::Error::Http(answer) if answer.status() == StatusCode::UPGRADE_REQUIRED => {
-                    Refusal(USES_TLS.to_owned())
-                }
-                // A proxy answers with 502 and the like for a node that hangs.
-                tungstenite::Error::Http(answer) if answer.status().is_client_error() => {
-                    Refusal(format!("{NO_NODE}: {}", answer.status()))
-                }
-                error => broken(&error),
-            })?;
+        client_async_with_config(address, stream, Some(limits)).await.map_err(|error| match error {
+            tungstenite::Error::Http(answer) if answer.status() == StatusCode::UPGRADE_REQUIRED => {
+                Refusal(USES_TLS.to_owned())
+            }
+            // A proxy answers with 502 and the like for a node that hangs.
+            tungstenite::Error::Http(answer) if answer.status().is_client_error() => {
+                Refusal(format!("{NO_NODE}: {}", answer.status()))
+            }
+            error => broken(&error),
+        })?;
     let (handshake, hello) = ClientHandshake::begin(&config.secret, &config.name, role, to.id, random);
     send(&mut socket, Message::text(hello)).await?;
     let answer = receive_text(&mut socket).await?;
@@ -124,9 +122,7 @@ async fn try_to_connect(
 async fn receive_text(socket: &mut Socket) -> Result<String, Refusal> {
     match socket.next().await {
         Some(Ok(Message::Text(text))) => Ok(text.as_str().to_owned()),
-        Some(Ok(_)) => Err(Refusal(
-            "the other end does not use the handshake of FTQueue".to_owned(),
-        )),
+        Some(Ok(_)) => Err(Refusal("the other end does not use the handshake of FTQueue".to_owned())),
         Some(Err(error)) => Err(broken(&error)),
         None => Err(Refusal("the other end closed the connection".to_owned())),
     }
@@ -183,10 +179,7 @@ impl KeepAlive {
     pub(crate) fn new() -> KeepAlive {
         let mut interval = interval(PING_INTERVAL);
         interval.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        KeepAlive {
-            interval,
-            unanswered: 0,
-        }
+        KeepAlive { interval, unanswered: 0 }
     }
 
     /// Waits until the next ping is due.

@@ -96,9 +96,7 @@ impl Directory {
             self.explanation.send_if_modified(|text| text.take().is_some());
         }
         let before = inner.status.take();
-        let has_other_members = before
-            .as_ref()
-            .is_none_or(|before| before.configuration != status.configuration);
+        let has_other_members = before.as_ref().is_none_or(|before| before.configuration != status.configuration);
         if has_other_members {
             inner.addresses.follow(&status.configuration, status.leader);
         }
@@ -129,10 +127,7 @@ impl Directory {
     pub(crate) fn explain(&self, text: Option<String>) -> bool {
         let inner = self.inner();
         let has_leader = inner.status.as_ref().is_some_and(|status| status.leader.is_some());
-        !has_leader
-            && self
-                .explanation
-                .send_if_modified(|known| std::mem::replace(known, text) != *known)
+        !has_leader && self.explanation.send_if_modified(|known| std::mem::replace(known, text) != *known)
     }
 
     /// Returns the last text of [`Directory::explain`].
@@ -147,10 +142,7 @@ impl Directory {
 
     /// Reports whether the configuration of the node has this member.
     pub(crate) fn is_member(&self, id: NodeId) -> bool {
-        self.inner()
-            .status
-            .as_ref()
-            .is_none_or(|status| status.configuration.member(id).is_some())
+        self.inner().status.as_ref().is_none_or(|status| status.configuration.member(id).is_some())
     }
 
     /// Records whether the node was removed. Reports whether this is a change.
@@ -190,11 +182,7 @@ impl Directory {
     pub(crate) fn check_history(&self, peer: NodeId, theirs: &Introduction) -> Result<(), Objection> {
         let inner = self.inner();
         match inner.gate.other_history(&theirs.credentials) {
-            Some((ours, theirs)) => self
-                .book
-                .histories
-                .check_peer(peer, ours, theirs)
-                .map_err(Objection::Stranger),
+            Some((ours, theirs)) => self.book.histories.check_peer(peer, ours, theirs).map_err(Objection::Stranger),
             None => Ok(()),
         }
     }
@@ -213,9 +201,7 @@ impl Directory {
     /// See [`Gate::admit`].
     pub(crate) fn admit(&self, peer: Member, theirs: &Introduction, occupant: Occupant) -> Result<(), Rejection> {
         let inner = &mut *self.inner();
-        inner
-            .gate
-            .admit(&mut inner.addresses, peer, &theirs.credentials, occupant)
+        inner.gate.admit(&mut inner.addresses, peer, &theirs.credentials, occupant)
     }
 
     /// Checks that a process still counts as the peer.
@@ -273,10 +259,7 @@ impl Directory {
     /// Returns these options with the priorities of the present members.
     pub(crate) fn options(&self, before: &Options) -> Options {
         let inner = self.inner();
-        let mut options = Options {
-            priorities: Vec::new(),
-            ..before.clone()
-        };
+        let mut options = Options { priorities: Vec::new(), ..before.clone() };
         let members = inner.status.as_ref().map(|status| status.configuration.ids().collect());
         for id in members.unwrap_or_else(|| self.book.config.members()) {
             if let Some(node) = inner.addresses.of(id).latest() {
@@ -304,10 +287,7 @@ impl Directory {
                 priority: node.priority,
                 standing: configuration.standing(id).into(),
                 goal: configuration.goal(id).into(),
-                match_index: progress
-                    .map(|progress| progress.match_index)
-                    .or(own)
-                    .map(|index| index.0),
+                match_index: progress.map(|progress| progress.match_index).or(own).map(|index| index.0),
                 problem,
             })
         });

@@ -65,11 +65,7 @@ impl FileSystem for System {
     }
 
     fn remove(&self, path: &Path) -> io::Result<()> {
-        if path.is_dir() {
-            fs::remove_dir_all(path)
-        } else {
-            fs::remove_file(path)
-        }
+        if path.is_dir() { fs::remove_dir_all(path) } else { fs::remove_file(path) }
     }
 
     fn flush(&self, path: &Path) -> io::Result<()> {
@@ -86,15 +82,11 @@ struct LogFile(File);
 
 impl RawFile for LogFile {
     fn write_at(&mut self, at: u64, bytes: &[u8]) -> Result<f64, Refusal> {
-        os::write_at(&self.0, bytes, at)
-            .map(as_count)
-            .map_err(|error| refusal(&error))
+        os::write_at(&self.0, bytes, at).map(as_count).map_err(|error| refusal(&error))
     }
 
     fn read_at(&mut self, at: u64, into: &mut [u8]) -> Result<f64, Refusal> {
-        os::read_at(&self.0, into, at)
-            .map(as_count)
-            .map_err(|error| refusal(&error))
+        os::read_at(&self.0, into, at).map(as_count).map_err(|error| refusal(&error))
     }
 
     fn size(&mut self) -> Result<f64, Refusal> {

@@ -169,9 +169,7 @@ impl Files<'_> {
             ));
         }
         if self.is_setting_aside(folder) {
-            return Err(format!(
-                "{id} has no data: it was ended while it moved damaged data aside. Start it again"
-            ));
+            return Err(format!("{id} has no data: it was ended while it moved damaged data aside. Start it again"));
         }
         Ok(())
     }
@@ -182,10 +180,7 @@ impl Files<'_> {
         let has_log = LOG_FILES.into_iter().any(has);
         // A promise without any data is left of a database that was emptied or deleted. That is damage, not a new node.
         let has_database = has(sqlite::FILE) || (!has_log && has(sqlite::PROMISED_FILE));
-        let kinds = [
-            has_database.then_some(StorageKind::Sqlite),
-            has_log.then_some(StorageKind::Log),
-        ];
+        let kinds = [has_database.then_some(StorageKind::Sqlite), has_log.then_some(StorageKind::Log)];
         kinds.into_iter().flatten().collect()
     }
 
@@ -255,10 +250,7 @@ impl Files<'_> {
     }
 
     pub(crate) fn database_in(self, folder: &Path) -> DatabaseLocation {
-        DatabaseLocation {
-            path: folder.join(sqlite::FILE),
-            vfs: self.0.sqlite_name(),
-        }
+        DatabaseLocation { path: folder.join(sqlite::FILE), vfs: self.0.sqlite_name() }
     }
 
     /// Reads both log files without changing the folder. A missing file counts as empty.

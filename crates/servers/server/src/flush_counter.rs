@@ -44,13 +44,7 @@ pub(crate) struct FlushCounter {
 
 impl FlushCounter {
     pub(crate) fn new(file: Box<dyn RawFile>) -> FlushCounter {
-        FlushCounter {
-            file,
-            last: 0,
-            unsure_left: 0,
-            at: 0,
-            written: None,
-        }
+        FlushCounter { file, last: 0, unsure_left: 0, at: 0, written: None }
     }
 
     /// Returns the number in the contents of such a file, unless it is new or damaged.
@@ -126,11 +120,7 @@ impl FlushCounter {
         let (at, slot) = (self.at, slot_of(flush));
         let written = self.file.write_at(at, &slot).map_err(refused(WHAT))?;
         if written != SLOT_BYTES as f64 {
-            return Err(DiskError::Implausible {
-                what: WHAT,
-                bytes_max: SLOT_BYTES as u64,
-                returned: written,
-            });
+            return Err(DiskError::Implausible { what: WHAT, bytes_max: SLOT_BYTES as u64, returned: written });
         }
         if self.unsure_left == 0 {
             self.file.flush(FILE_BYTES).map_err(refused(WHAT))?;

@@ -28,10 +28,7 @@ pub(crate) async fn dial(directory: &Directory, at: &Member) -> Result<(Socket, 
         if let Objection::Displaced(why) | Objection::Second(why) = &objection {
             directory.set_displaced(why, matches!(objection, Objection::Second(_)));
         }
-        return Err(Refusal(format!(
-            "the node refuses the connection: {}",
-            Refusal::from(objection)
-        )));
+        return Err(Refusal(format!("the node refuses the connection: {}", Refusal::from(objection))));
     }
     admit(directory, at.id, &greeting.node, Some(at)).await?;
     Ok((socket, greeting.node.process()))
@@ -89,12 +86,7 @@ async fn admit(
 }
 
 async fn occupant(directory: &Directory, at: &Member, patience: Duration) -> Occupant {
-    match timeout(
-        patience,
-        connect_and_greet(&directory.book.config, at, ConnectionRole::Client, None),
-    )
-    .await
-    {
+    match timeout(patience, connect_and_greet(&directory.book.config, at, ConnectionRole::Client, None)).await {
         Ok(Ok((_, greeting))) => Occupant::Process(greeting.node.process()),
         _ => Occupant::Nobody,
     }
@@ -108,8 +100,6 @@ pub(crate) async fn is_leader_still_there(directory: &Directory, peer: NodeId, p
     };
     // The system of a machine accepts at once, however busy the process is. An address that is gone must not delay the election.
     let patience = Duration::from_micros(directory.book.config.timing.election_min.0);
-    matches!(
-        timeout(patience / 10, TcpStream::connect((at.name(), at.port))).await,
-        Ok(Ok(_))
-    ) && occupant(directory, &at, patience).await == Occupant::Process(process)
+    matches!(timeout(patience / 10, TcpStream::connect((at.name(), at.port))).await, Ok(Ok(_)))
+        && occupant(directory, &at, patience).await == Occupant::Process(process)
 }

@@ -173,13 +173,7 @@ impl<'a> ClientHandshake<'a> {
         to: NodeId,
         random: Nonce,
     ) -> (ClientHandshake<'a>, String) {
-        let hello = Hello {
-            ftqueue: PROTOCOL,
-            cluster: cluster.to_owned(),
-            caller,
-            to,
-            nonce: random,
-        };
+        let hello = Hello { ftqueue: PROTOCOL, cluster: cluster.to_owned(), caller, to, nonce: random };
         let message = text(&hello);
         (ClientHandshake { secret, hello }, message)
     }
@@ -198,9 +192,7 @@ impl<'a> ClientHandshake<'a> {
             return Err(unexpected());
         };
         let expected = proof_of(self.secret, Side::Node, &self.hello, &nonce);
-        expected
-            .verify_slice(&proof)
-            .map_err(|_| Refusal(OTHER_SECRET.to_owned()))?;
+        expected.verify_slice(&proof).map_err(|_| Refusal(OTHER_SECRET.to_owned()))?;
         let proof = bytes_of(proof_of(self.secret, Side::Caller, &self.hello, &nonce));
         Ok(text(&Answer::Proof { nonce, proof, peer }))
     }
@@ -261,16 +253,8 @@ impl<'a> ServerHandshake<'a> {
             )));
         }
         let proof = bytes_of(proof_of(secret, Side::Node, &hello, &random));
-        let answer = text(&Answer::Proof {
-            nonce: random,
-            proof,
-            peer: None,
-        });
-        let handshake = ServerHandshake {
-            secret,
-            hello,
-            nonce: random,
-        };
+        let answer = text(&Answer::Proof { nonce: random, proof, peer: None });
+        let handshake = ServerHandshake { secret, hello, nonce: random };
         Ok((handshake, answer))
     }
 
@@ -387,14 +371,8 @@ mod tests {
         let refused = |client: &str, from: &str, to: &str| {
             greet(&secret(client), &ours, |hello| hello.replace(from, to)).unwrap_err()
         };
-        assert_eq!(
-            refused("theirs", "", ""),
-            "client: the node does not know the cluster's secret"
-        );
-        assert_eq!(
-            refused("ours", "\"ours\"", "\"theirs\""),
-            "node: the client belongs to another cluster"
-        );
+        assert_eq!(refused("theirs", "", ""), "client: the node does not know the cluster's secret");
+        assert_eq!(refused("ours", "\"ours\"", "\"theirs\""), "node: the client belongs to another cluster");
         let other_node = refused("ours", "\"to\":3", "\"to\":4");
         assert!(other_node.starts_with("node: the client wants Node 4, but this is Node 3"));
         let version = format!("\"ftqueue\":{PROTOCOL}");
@@ -409,9 +387,7 @@ mod tests {
         let ours = secret("ours");
         for version in (0..=u8::MAX).filter(|version| *version != PROTOCOL) {
             let hello = format!("{{\"ftqueue\":{version}}}");
-            let refusal = ServerHandshake::answer(&ours, "ours", THREE, [2; 16], &hello)
-                .err()
-                .unwrap();
+            let refusal = ServerHandshake::answer(&ours, "ours", THREE, [2; 16], &hello).err().unwrap();
             assert!(refusal.is_from_other_release() && refusal.0.contains("stop all nodes"));
         }
     }
@@ -425,10 +401,7 @@ mod tests {
         let proof = client.prove(&answer).unwrap();
         let (later, _) = ServerHandshake::answer(&ours, "ours", THREE, [3; 16], &hello).unwrap();
         assert!(later.check(&proof).is_err());
-        assert!(
-            later.check(&answer).is_err(),
-            "the node's proof is not valid for the client"
-        );
+        assert!(later.check(&answer).is_err(), "the node's proof is not valid for the client");
     }
 
     proptest! {

@@ -111,17 +111,10 @@ impl Histories {
 
     /// Checks whether the node may talk to a peer although their histories differ. A cluster in memory enters new epochs by itself.
     pub(crate) fn check_peer(&self, peer: NodeId, ours: &History, theirs: &History) -> Result<(), String> {
-        if self.met().is_in_memory
-            && ours.matches(&History {
-                epoch: ours.epoch,
-                ..theirs.clone()
-            })
-        {
+        if self.met().is_in_memory && ours.matches(&History { epoch: ours.epoch, ..theirs.clone() }) {
             return Ok(());
         }
-        let why = epochs::compare(ours.epoch, theirs.epoch)
-            .err()
-            .unwrap_or_else(|| OTHER_NAME.to_owned());
+        let why = epochs::compare(ours.epoch, theirs.epoch).err().unwrap_or_else(|| OTHER_NAME.to_owned());
         self.record(peer, &why);
         Err(self.for_storage(&why).to_owned())
     }
@@ -129,24 +122,14 @@ impl Histories {
     /// Records that a node is in another history. Logs a warning if this is new.
     pub(crate) fn record(&self, node: NodeId, why: &str) {
         let (why, now, mut met) = (self.for_storage(why).to_owned(), Instant::now(), self.met());
-        let before = met
-            .others
-            .remove(&node)
-            .filter(|it| it.why == why && (it.is_certain || now - it.last < REMEMBERED));
+        let before =
+            met.others.remove(&node).filter(|it| it.why == why && (it.is_certain || now - it.last < REMEMBERED));
         let (first, was_certain) = before.map_or((now, false), |it| (it.first, it.is_certain));
         let is_certain = !met.is_in_memory || now - first >= RECOVERY_MAX;
         if is_certain && !was_certain {
             tracing::warn!("{node} is {why}");
         }
-        met.others.insert(
-            node,
-            Stranger {
-                why,
-                first,
-                last: now,
-                is_certain,
-            },
-        );
+        met.others.insert(node, Stranger { why, first, last: now, is_certain });
     }
 
     /// Records that the history of a node has another name.
@@ -162,10 +145,7 @@ impl Histories {
     /// Returns the nodes that were recently in another history, each with the advice.
     pub(crate) fn others(&self) -> BTreeMap<NodeId, String> {
         let met = self.met();
-        let recent = met
-            .others
-            .iter()
-            .filter(|(_, it)| it.is_certain && it.last.elapsed() < REMEMBERED);
+        let recent = met.others.iter().filter(|(_, it)| it.is_certain && it.last.elapsed() < REMEMBERED);
         recent.map(|(node, it)| (*node, it.why.clone())).collect()
     }
 

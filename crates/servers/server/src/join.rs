@@ -137,11 +137,7 @@ impl Join {
     ) -> Result<(Member, Option<TcpListener>), String> {
         let (host, port) = self.advertise.clone().unwrap_or((node.host.clone(), None));
         let port = port.unwrap_or(node.port);
-        let mut moved = Member {
-            host,
-            port,
-            ..node.clone()
-        };
+        let mut moved = Member { host, port, ..node.clone() };
         if moved.address() == node.address() {
             return Ok((node, None));
         }
@@ -255,11 +251,7 @@ impl Join {
     async fn add(&self, book: &AddressBook, node: &Member, id: Option<NodeId>) -> Result<NodeId, String> {
         let note = book.config.unfinished_join_file();
         write_durably(&note, &node.to_toml())?;
-        let newcomer = Newcomer {
-            id,
-            address: Some((node.host.clone(), node.port)),
-            priority: self.priority,
-        };
+        let newcomer = Newcomer { id, address: Some((node.host.clone(), node.port)), priority: self.priority };
         match admin::submit(book, &MemberRequest::Add(vec![newcomer], self.goal), PATIENCE).await {
             Ok(goals) => Ok(goals[0].0),
             Err(MemberRequestError::Unknown(why)) => {
@@ -291,10 +283,7 @@ impl Join {
     }
 
     fn failed(&self, why: &str) -> String {
-        format!(
-            "this node cannot join the cluster at {}: {why}",
-            self.contact().address()
-        )
+        format!("this node cannot join the cluster at {}: {why}", self.contact().address())
     }
 }
 
@@ -382,10 +371,7 @@ fn open_port(
     listen: Option<IpAddr>,
 ) -> Result<TcpListener, String> {
     if listen.is_none() && !node.is_local() {
-        return Err(format!(
-            "the other nodes must reach this one at {}: add --listen 0.0.0.0",
-            node.host
-        ));
+        return Err(format!("the other nodes must reach this one at {}: add --listen 0.0.0.0", node.host));
     }
     let listen = listen.unwrap_or(node.loopback());
     config.check_listen(listen)?;
@@ -427,9 +413,7 @@ pub(crate) fn earlier_node(config: &Arc<ClusterConfig>, join: Option<&Join>) -> 
         nodes.retain(|node| !runs(config, node.id));
     }
     let book = AddressBook::open(config);
-    Ok(nodes
-        .into_iter()
-        .min_by_key(|node| (runs(config, node.id), !book.is_member(node.id))))
+    Ok(nodes.into_iter().min_by_key(|node| (runs(config, node.id), !book.is_member(node.id))))
 }
 
 /// Reports whether a process has locked the folder of a node.

@@ -45,11 +45,7 @@ mod tests {
     use super::*;
 
     fn keyed(elapsed_ms: u32) -> Request {
-        Request::OpenKeyedSession {
-            nonce: 1,
-            key: 2,
-            elapsed_ms,
-        }
+        Request::OpenKeyedSession { nonce: 1, key: 2, elapsed_ms }
     }
 
     #[test]

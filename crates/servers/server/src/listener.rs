@@ -25,12 +25,8 @@ use crate::sockets::has_left;
 use crate::tls::{Identity, Stream};
 
 /// The limits for connections that use HTTP or have not authenticated yet.
-const LIMITS: ConnectionLimits = ConnectionLimits {
-    all: 640,
-    reserved: 128,
-    idle: 448,
-    request_max: Duration::from_secs(5),
-};
+const LIMITS: ConnectionLimits =
+    ConnectionLimits { all: 640, reserved: 128, idle: 448, request_max: Duration::from_secs(5) };
 /// The time that a connection has for its first request while places are scarce.
 const CROWDED_REQUEST_MAX: Duration = Duration::from_secs(1);
 /// The pause after the system refused to accept a connection.
@@ -280,12 +276,7 @@ mod tests {
 
     #[test]
     fn http_requests_keep_no_peer_out() {
-        let limits = ConnectionLimits {
-            all: 16,
-            reserved: 8,
-            idle: 4,
-            ..LIMITS
-        };
+        let limits = ConnectionLimits { all: 16, reserved: 8, idle: 4, ..LIMITS };
         // No operation is ever answered.
         let routes = Router::new().route("/v1/queues", get(pending::<()>));
         let address = start(limits, routes.route("/cluster", get(|| async { "ok" })));
@@ -315,12 +306,7 @@ mod tests {
 
     #[test]
     fn silent_connections_keep_no_peer_out() {
-        let limits = ConnectionLimits {
-            all: 16,
-            reserved: 8,
-            idle: 4,
-            request_max: 2 * WITHIN,
-        };
+        let limits = ConnectionLimits { all: 16, reserved: 8, idle: 4, request_max: 2 * WITHIN };
         let address = start(limits, Router::new().route("/cluster", get(|| async { "ok" })));
         let _silent: Vec<TcpStream> = (0..20).map(|_| TcpStream::connect(address).unwrap()).collect();
         assert_eq!(head(&ask(address, "/cluster", ""))[0], "HTTP/1.1 200 OK");

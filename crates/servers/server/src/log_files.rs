@@ -36,9 +36,9 @@ impl Flushed {
     fn read(counter: &mut FlushCounter) -> Result<Flushed, StorageReadError> {
         let number = counter.read().map_err(|error| match error {
             CounterError::Disk(error) => StorageReadError::Disk(error),
-            CounterError::Damaged => damaged(format!(
-                "the file `{FLUSHED_FILE}`, with the length of the log, is damaged in both places"
-            )),
+            CounterError::Damaged => {
+                damaged(format!("the file `{FLUSHED_FILE}`, with the length of the log, is damaged in both places"))
+            }
         })?;
         Ok(number.map_or_else(Flushed::default, |number| Flushed {
             file: (number >> u32::BITS) as u32,
@@ -87,9 +87,7 @@ impl Flushed {
 
     /// Fills log files up with zeros, so that they show where an acknowledged part is missing.
     pub(crate) fn mark_lost_end(self, files: &mut [Vec<u8>; 2]) {
-        let leads = files
-            .each_ref()
-            .map(|file| Some(self.lead_of(wal::generation_in(file)?)));
+        let leads = files.each_ref().map(|file| Some(self.lead_of(wal::generation_in(file)?)));
         let has_newest = leads.iter().any(|lead| *lead >= Some(0));
         for (file, lead) in files.iter_mut().zip(leads).filter(|(file, _)| !file.is_empty()) {
             match lead {
@@ -110,9 +108,7 @@ pub(crate) fn owner_of(files: &[Vec<u8>; 2]) -> Option<Identity> {
 
 /// Returns how far the node has applied its log, if these contents of [`FLUSHED_FILE`] say that.
 pub(crate) fn last_applied(flushed: Vec<u8>) -> Option<LogIndex> {
-    FlushCounter::new(Box::new(MemoryLog::from(flushed)))
-        .read_note()
-        .map(LogIndex)
+    FlushCounter::new(Box::new(MemoryLog::from(flushed))).read_note().map(LogIndex)
 }
 
 fn damaged(why: String) -> StorageReadError {

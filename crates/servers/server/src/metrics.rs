@@ -68,10 +68,7 @@ impl Default for Metrics {
         let last_index = level("last_index", "The last entry of the log");
         let commit_index = level("commit_index", "The last entry that the node knows to be committed");
         let last_applied = level("last_applied", "The last entry that the node has applied");
-        let disk_bytes = level(
-            "log_bytes",
-            "The size of the log since the last snapshot replaced its start, in bytes",
-        );
+        let disk_bytes = level("log_bytes", "The size of the log since the last snapshot replaced its start, in bytes");
         let votes = level("votes", "1 if the node is a voter, and may vote");
         let is_member = level("is_member", "1 if the node is a voter or a learner");
         let rejoining = level("rejoining", "1 if the node started without data, and does not vote yet");
@@ -80,11 +77,7 @@ impl Default for Metrics {
         let members_changing = level("members_changing", "1 while the voters change");
         let configuration_index = level("configuration_index", "The entry with the present members");
         let stretch = Gauge::<f64, AtomicU64>::default();
-        registry.register(
-            "timeout_stretch",
-            "The factor of the election timeouts, 1 to 10",
-            stretch.clone(),
-        );
+        registry.register("timeout_stretch", "The factor of the election timeouts, 1 to 10", stretch.clone());
         let sent = ByKind::default();
         registry.register("messages_sent", "Messages to other nodes, by kind", sent.clone());
         let mut count = |name, help| {
@@ -92,21 +85,13 @@ impl Default for Metrics {
             registry.register(name, help, counter.clone());
             counter
         };
-        let received = count(
-            "messages_received",
-            "Messages from other nodes that the node has handled",
-        );
+        let received = count("messages_received", "Messages from other nodes that the node has handled");
         let dropped = count("messages_dropped", "Messages that arrived and were ignored");
         let flushes = count("flushes", "Flushes of the disk");
         let answers = count("answers", "Requests of clients that were answered");
-        let omitted = count(
-            "facts_omitted",
-            "Events that these counters missed because there were too many at once",
-        );
-        let debug_lines_omitted = count(
-            "debug_lines_omitted",
-            "Lines that the debug file lacks because its disk was slow or full",
-        );
+        let omitted = count("facts_omitted", "Events that these counters missed because there were too many at once");
+        let debug_lines_omitted =
+            count("debug_lines_omitted", "Lines that the debug file lacks because its disk was slow or full");
         registry.register(
             "log_lines_omitted",
             "Lines that the log on standard error lacks because it was blocked or could not be written",
@@ -159,8 +144,7 @@ impl Metrics {
         self.disk_bytes.set(status.disk_bytes);
         let configuration = &status.configuration;
         let standing = configuration.standing(id);
-        self.votes
-            .set((standing == Standing::Voter && !status.is_rejoining).into());
+        self.votes.set((standing == Standing::Voter && !status.is_rejoining).into());
         self.is_member.set((standing != Standing::Outside).into());
         self.rejoining.set(status.is_rejoining.into());
         self.voters.set(configuration.voters().count() as u64);

@@ -115,11 +115,7 @@ async fn exchange_messages(node: &SyncSender<Arrival>, socket: &mut WebSocket) -
 /// cluster.
 pub(crate) fn ready_message(made_ms: u64, boot: u32) -> Vec<u8> {
     let wall_ms = WallClock::start().now_ms();
-    let ready = FromNode::Ready {
-        build: String::new(),
-        wall_ms,
-        boot: Some(boot),
-    };
+    let ready = FromNode::Ready { build: String::new(), wall_ms, boot: Some(boot) };
     let now = Clock::new(ClockSetting::starting_at(made_ms as f64)).now(wall_ms);
     let mut message = vec![Kind::Output as u8];
     message.extend_from_slice(&codec::encode(&Batch::of(now, ready)));

@@ -75,20 +75,12 @@ impl<T: Send + 'static> Outlet<T> {
 
     /// Queues an item of so many lines. Never waits for the writer.
     pub(crate) fn send(&self, item: T, lines: u64) {
-        self.0.push(Waiting {
-            item,
-            lines,
-            is_kept: false,
-        });
+        self.0.push(Waiting { item, lines, is_kept: false });
     }
 
     /// Queues the reason why the process ends. The outlet never leaves it out.
     pub(crate) fn send_last(&self, item: T, lines: u64) {
-        self.0.push(Waiting {
-            item,
-            lines,
-            is_kept: true,
-        });
+        self.0.push(Waiting { item, lines, is_kept: true });
     }
 
     /// Waits until everything is written, or the deadline has passed. A slow writer skips to the last item.

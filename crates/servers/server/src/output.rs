@@ -202,10 +202,7 @@ mod tests {
         assert_eq!(child.wait().unwrap().code(), Some(1));
 
         let (log, last) = log.trim_end().rsplit_once('\n').unwrap();
-        assert!(
-            last.contains("' panicked at ") && last.ends_with(": the reason"),
-            "{last}"
-        );
+        assert!(last.contains("' panicked at ") && last.ends_with(": the reason"), "{last}");
         let count = |line: &str| {
             let line: serde_json::Value = serde_json::from_str(line).unwrap();
             let (first_word, _) = line["fields"]["message"].as_str().unwrap().split_once(' ').unwrap();

@@ -129,10 +129,7 @@ fn without_offline(index: &str) -> String {
         let end = index[at..].find("</script>")? + "</script>".len();
         Some(index[..at].rfind("<script")?..at + end)
     });
-    script.map_or_else(
-        || index.to_owned(),
-        |script| index[..script.start].to_owned() + &index[script.end..],
-    )
+    script.map_or_else(|| index.to_owned(), |script| index[..script.start].to_owned() + &index[script.end..])
 }
 
 fn router(context: Arc<Context>, site: &SiteFiles) -> Router {
@@ -163,10 +160,7 @@ async fn script(State(context): State<Arc<Context>>) -> Response {
         context.config.nodes.len(),
         include_str!("processes.js")
     );
-    let headers = [
-        (header::CONTENT_TYPE, "text/javascript"),
-        (header::CACHE_CONTROL, "no-store"),
-    ];
+    let headers = [(header::CONTENT_TYPE, "text/javascript"), (header::CACHE_CONTROL, "no-store")];
     (headers, text).into_response()
 }
 
@@ -177,11 +171,8 @@ async fn running(State(context): State<Arc<Context>>) -> Json<Vec<u8>> {
 
 /// Refuses requests from other sites, and requests to another host name: a hostile site can give its own name to this address.
 async fn only_this_page(State(port): State<u16>, request: Request, next: Next) -> Response {
-    let header_text = |headers: &HeaderMap, name| {
-        headers
-            .get(name)
-            .and_then(|value| value.to_str().ok().map(str::to_owned))
-    };
+    let header_text =
+        |headers: &HeaderMap, name| headers.get(name).and_then(|value| value.to_str().ok().map(str::to_owned));
     let host = header_text(request.headers(), header::HOST).unwrap_or_default();
     let origin = header_text(request.headers(), header::ORIGIN);
     if !is_own_host(&host, port) || origin.is_some_and(|origin| origin != format!("http://{host}")) {
@@ -215,11 +206,8 @@ fn own_settings(context: &Context, query: &str) -> String {
     let timing = context.config.timing;
     let ms = |duration: raft_core::Duration| duration.0 / 1_000;
     let is_off = |feature: &&Feature| !context.config.features.has(**feature);
-    let mut options: String = Feature::ALL
-        .iter()
-        .filter(is_off)
-        .map(|feature| format!("&{}=off", feature.name()))
-        .collect();
+    let mut options: String =
+        Feature::ALL.iter().filter(is_off).map(|feature| format!("&{}=off", feature.name())).collect();
     let members = context.client.book().members();
     let unusual = members.iter().filter(|node| node.priority != PRIORITY_DEFAULT);
     let priorities: Vec<String> = unusual.map(|node| format!("{}:{}", node.id.0, node.priority)).collect();
@@ -260,11 +248,7 @@ impl Context {
     fn separate_nodes(&self) -> Vec<Member> {
         let book = self.client.book();
         let is_separate = |id: &NodeId| matches!(self.nodes, Nodes::Remote(_)) || self.config.member(*id).is_err();
-        book.ids()
-            .into_iter()
-            .filter(is_separate)
-            .filter_map(|id| book.addresses(id).into_iter().next())
-            .collect()
+        book.ids().into_iter().filter(is_separate).filter_map(|id| book.addresses(id).into_iter().next()).collect()
     }
 
     /// Attaches the page to a node, until the page or the node ends.
@@ -288,12 +272,7 @@ mod tests {
         for (host, port) in [("localhost", 80), ("127.0.0.1:80", 80), ("localhost:8080", 8080)] {
             assert!(is_own_host(host, port), "{host}");
         }
-        for (host, port) in [
-            ("localhost", 8080),
-            ("localhost:8080", 80),
-            ("ftqueue.test", 80),
-            ("", 80),
-        ] {
+        for (host, port) in [("localhost", 8080), ("localhost:8080", 80), ("ftqueue.test", 80), ("", 80)] {
             assert!(!is_own_host(host, port), "{host}");
         }
     }

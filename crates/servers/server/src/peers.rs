@@ -40,24 +40,14 @@ pub(crate) struct Peers {
 
 impl Peers {
     pub(crate) fn new(directory: Arc<Directory>, counters: FrameCounters, network: Handle) -> Peers {
-        Peers {
-            directory,
-            counters,
-            network,
-            queues: BTreeMap::new(),
-        }
+        Peers { directory, counters, network, queues: BTreeMap::new() }
     }
 
     /// Returns the queue for a node, and starts to connect if there is none.
     pub(crate) fn open(&mut self, peer: NodeId) -> &mpsc::Sender<Vec<u8>> {
         if self.queues.get(&peer).is_none_or(mpsc::Sender::is_closed) {
             let (queue, frames) = mpsc::channel(FRAMES_MAX);
-            self.network.spawn(send_frames(
-                Arc::clone(&self.directory),
-                peer,
-                frames,
-                self.counters.clone(),
-            ));
+            self.network.spawn(send_frames(Arc::clone(&self.directory), peer, frames, self.counters.clone()));
             self.queues.insert(peer, queue);
         }
         &self.queues[&peer]

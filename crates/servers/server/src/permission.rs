@@ -49,8 +49,6 @@ impl Permission {
         Files::REAL.remove(&self.file)?;
         // The last node removes the folder, and another one may just have done that.
         let _ = fs::remove_dir(folder);
-        Files::REAL
-            .flush(folder)
-            .or_else(|_| Files::REAL.flush(system::folder_of(folder)))
+        Files::REAL.flush(folder).or_else(|_| Files::REAL.flush(system::folder_of(folder)))
     }
 }

@@ -41,10 +41,7 @@ impl WallClock {
     /// Reads the machine's time.
     pub(crate) fn start() -> WallClock {
         let since_1970 = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        WallClock {
-            started: Instant::now(),
-            started_ms: since_1970.as_secs_f64() * 1_000.0,
-        }
+        WallClock { started: Instant::now(), started_ms: since_1970.as_secs_f64() * 1_000.0 }
     }
 
     /// Returns the time, in milliseconds since 1970.

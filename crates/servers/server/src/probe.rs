@@ -39,8 +39,5 @@ async fn ask(config: &ClusterConfig, node: &Member) -> Result<(), Box<dyn Error>
         return Ok(());
     }
     let body = to_bytes(Body::new(answer.into_body()), ANSWER_BYTES_MAX).await?;
-    Err(String::from_utf8_lossy(&body)
-        .trim_start_matches("not ready: ")
-        .trim_end()
-        .into())
+    Err(String::from_utf8_lossy(&body).trim_start_matches("not ready: ").trim_end().into())
 }

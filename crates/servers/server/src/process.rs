@@ -115,11 +115,7 @@ pub struct Supervised {
 impl Supervised {
     /// Returns what the node sends to its supervisor while no page is attached.
     fn stream_level(self) -> StreamLevel {
-        if self.is_recorded {
-            StreamLevel::Inputs
-        } else {
-            StreamLevel::Nothing
-        }
+        if self.is_recorded { StreamLevel::Inputs } else { StreamLevel::Nothing }
     }
 }
 
@@ -133,17 +129,8 @@ impl Supervised {
 /// # Errors
 /// The node refuses to start, or its disk has failed. The error is a text for a person.
 pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
-    let Prepared {
-        book,
-        me,
-        mut folder,
-        address,
-        listener,
-        empty_disk,
-        other_members,
-        trace,
-        permission,
-    } = repair::prepare_and_repair(options)?;
+    let Prepared { book, me, mut folder, address, listener, empty_disk, other_members, trace, permission } =
+        repair::prepare_and_repair(options)?;
     let config = Arc::clone(&book.config);
     let gate = moves::open_gate(&config, me.id, folder.is_empty)?;
     let (inbox, arrivals) = mpsc::sync_channel(ARRIVALS_MAX);
@@ -174,38 +161,25 @@ pub fn run(options: &Options, stop: &PlannedStop) -> Result<(), String> {
     stop.0.get_or_init(|| Arc::clone(&context));
     standing::watch(Arc::clone(&context.directory))?;
     moves::watch(Arc::clone(&context))?;
-    let access = Access {
-        token: config.http_token.clone(),
-        is_public: !address.ip().is_loopback(),
-    };
+    let access = Access { token: config.http_token.clone(), is_public: !address.ip().is_loopback() };
     let platform = ProcessPlatform {
         clock: WallClock::start(),
         peers: start_network(&context, access, listener)?,
         stream: Rc::new(RefCell::new(stream)),
     };
     let witness = other_members.map_or(Ok(None), |members| admission::wait(&context.directory, members))?;
-    let detached_level = options
-        .supervised
-        .map_or(StreamLevel::Nothing, Supervised::stream_level);
-    let number = options
-        .supervised
-        .map_or(context.observers.boot, |supervised| supervised.boot);
+    let detached_level = options.supervised.map_or(StreamLevel::Nothing, Supervised::stream_level);
+    let number = options.supervised.map_or(context.observers.boot, |supervised| supervised.boot);
     let boot = match options.supervised {
         Some(Supervised { waits: true, .. }) => wait_for_boot(&arrivals, &config, me.id)?,
         _ => None,
     };
-    let level = if boot.is_some() {
-        StreamLevel::Everything
-    } else {
-        detached_level
-    };
+    let level = if boot.is_some() { StreamLevel::Everything } else { detached_level };
     let mut boot = boot.map_or_else(|| default_boot(&config, me.id, number), Ok)?;
     let empty_disk = admission::meaning_of_empty_disk(empty_disk, witness.is_some(), config.storage);
     // A page does not choose the options of a process.
-    boot.options = context.directory.options(&raft_core::Options {
-        empty_disk,
-        ..raft_core::Options::of(config.features)
-    });
+    boot.options =
+        context.directory.options(&raft_core::Options { empty_disk, ..raft_core::Options::of(config.features) });
     platform.stream.borrow_mut().set_level(level);
     let (mut run_loop, _lock) = start_node(&config, &boot, folder, platform)?;
     members::allow_naming(&mut run_loop)?;
@@ -261,11 +235,7 @@ fn start_network(
     listener: std::net::TcpListener,
 ) -> Result<Peers, String> {
     let (network, directory) = (system::network()?, &context.directory);
-    let peers = Peers::new(
-        Arc::clone(directory),
-        context.metrics.frames.clone(),
-        network.handle().clone(),
-    );
+    let peers = Peers::new(Arc::clone(directory), context.metrics.frames.clone(), network.handle().clone());
     let (tls, shutdown) = (context.tls.clone(), context.shutdown.clone());
     let api = api::Api::new(directory.book.clone(), access, shutdown.clone());
     let routes = health::routes(Arc::clone(context), Arc::clone(&api)).merge(api::routes(api));
@@ -312,12 +282,7 @@ fn wait_for_boot(arrivals: &Receiver<Arrival>, config: &ClusterConfig, id: NodeI
         match *message {
             ToNode::Boot(boot) => {
                 let members = config.members();
-                return Ok(Some(Boot {
-                    id,
-                    members,
-                    rules: Rules::default(),
-                    ..*boot
-                }));
+                return Ok(Some(Boot { id, members, rules: Rules::default(), ..*boot }));
             }
             ToNode::PageDetached => return Ok(None),
             _ => {}
@@ -347,19 +312,13 @@ fn start_node(
             StorageReadError::Disk(error) => (error.message_for(SYSTEM), Remedy::Restart),
             StorageReadError::Refused(why, remedy) => (why, remedy),
         };
-        let refused = FromNode::Refused {
-            why: why.clone(),
-            remedy,
-        };
+        let refused = FromNode::Refused { why: why.clone(), remedy };
         let message = codec::encode(&Batch::of(Instant(0), refused));
         stream.borrow_mut().write(Kind::Output, &message);
         refusal(id, &why, remedy, &config.folder_of(id))
     })?;
     log_lines::has_read(id, &recovery);
-    run_loop.messages.push(FromNode::Booted {
-        storage: page::storage(config),
-        recovery,
-    });
+    run_loop.messages.push(FromNode::Booted { storage: page::storage(config), recovery });
     Ok((run_loop, folder.lock))
 }
 
@@ -416,9 +375,7 @@ impl Process<'_> {
                 drop(run_loop.disk);
                 return Err(self.died(lost_commits::start_over(self.context)));
             }
-            commits
-                .check(self.context, &run_loop.node)
-                .map_err(|why| self.died(why))?;
+            commits.check(self.context, &run_loop.node).map_err(|why| self.died(why))?;
             // A vote of this turn has not left the node yet.
             if let Some(permission) = permission.take_if(|_| run_loop.node.view().term > Term(0)) {
                 permission.use_up().map_err(|why| self.died(why))?;
@@ -454,9 +411,9 @@ impl Process<'_> {
             let wait = match next {
                 NextTurn::AtOnce { .. } => Duration::ZERO,
                 NextTurn::At { due_wall_ms: None, .. } => Duration::MAX,
-                NextTurn::At {
-                    due_wall_ms: Some(due), ..
-                } => Duration::from_secs_f64(((due - run_loop.platform.wall_ms()) / 1_000.0).max(0.0)),
+                NextTurn::At { due_wall_ms: Some(due), .. } => {
+                    Duration::from_secs_f64(((due - run_loop.platform.wall_ms()) / 1_000.0).max(0.0))
+                }
             };
             let due = pace.due().map_or(data.due(), |due| due.min(data.due()));
             let first = match arrivals.recv_timeout(wait.min(due - now)) {
@@ -513,18 +470,12 @@ impl Process<'_> {
 
     /// Adds the addresses to a change of the members that reaches a leader. Returns the reply if they do not fit.
     fn add_addresses(&self, run_loop: &RunLoop<ProcessPlatform>, message: &mut ToNode) -> Option<FromNode> {
-        if let ToNode::Request {
-            request,
-            body: Request::Admin(body),
-        } = message
+        if let ToNode::Request { request, body: Request::Admin(body) } = message
             && let AdminRequest::ChangeMembers(change) = &mut **body
             && run_loop.node.view().role == Role::Leader
         {
             let reply = Reply::Admin(Err(self.context.directory.complete(change).err()?));
-            return Some(FromNode::Reply {
-                request: *request,
-                reply,
-            });
+            return Some(FromNode::Reply { request: *request, reply });
         }
         None
     }

@@ -102,12 +102,7 @@ impl From<Standing> for Part {
 impl RosterMember {
     /// Returns its number and address.
     pub fn node(&self) -> Member {
-        Member {
-            id: NodeId(self.id),
-            host: self.host.clone(),
-            port: self.port,
-            priority: self.priority,
-        }
+        Member { id: NodeId(self.id), host: self.host.clone(), port: self.port, priority: self.priority }
     }
 }
 
@@ -135,11 +130,7 @@ impl Roster {
 
     /// Returns what decides the place of a node that joins. `founders` are the nodes of `cluster.toml`.
     pub(crate) fn seats(&self, founders: &[Member]) -> Seats {
-        let in_use = InUse {
-            members: &self.nodes(),
-            founders,
-            highest: NodeId(self.highest_id),
-        };
+        let in_use = InUse { members: &self.nodes(), founders, highest: NodeId(self.highest_id) };
         let seat = |member: &RosterMember| Seat {
             node: member.node(),
             is_founder: self.founders.contains(&NodeId(member.id)),
@@ -157,10 +148,7 @@ impl Roster {
     /// Returns what the node says about the history of its entries.
     pub(crate) fn claim(&self) -> Claim {
         Claim {
-            history: History {
-                epoch: Term(self.term).epoch(),
-                name: self.history.clone(),
-            },
+            history: History { epoch: Term(self.term).epoch(), name: self.history.clone() },
             has_leader: self.leader.is_some(),
             is_founder: self.founders.contains(&NodeId(self.answered_by)),
         }

@@ -78,17 +78,13 @@ impl Shutdown {
 
     /// Accepts an operation. Returns `None` if the server must refuse it.
     pub(crate) fn accept_operation(&self) -> Option<Hold> {
-        let hold = Hold {
-            _receiver: self.0.operations.subscribe(),
-        };
+        let hold = Hold { _receiver: self.0.operations.subscribe() };
         (!self.has_begun()).then_some(hold)
     }
 
     /// Registers a connection that the server must close before it ends.
     pub(crate) fn hold_connection(&self) -> Hold {
-        Hold {
-            _receiver: self.0.connections.subscribe(),
-        }
+        Hold { _receiver: self.0.connections.subscribe() }
     }
 
     /// Waits until the server closes its connections.

@@ -33,10 +33,7 @@ impl SiteFiles {
         if folder.join(INDEX).is_file() {
             return Ok(SiteFiles::Folder(folder));
         }
-        Err(format!(
-            "there is no page in {}: `cargo xtask dist` builds it",
-            folder.display()
-        ))
+        Err(format!("there is no page in {}: `cargo xtask dist` builds it", folder.display()))
     }
 
     /// Returns a page whose files are in memory, by their paths.
@@ -93,9 +90,6 @@ fn answer(files: &BTreeMap<String, Vec<u8>>, path: &str) -> Response {
     };
     // No caching: tomorrow, another version of this program may answer at this address.
     let kind = mime_guess::from_path(path).first_or_octet_stream();
-    let headers = [
-        (header::CONTENT_TYPE, kind.as_ref()),
-        (header::CACHE_CONTROL, "no-store"),
-    ];
+    let headers = [(header::CONTENT_TYPE, kind.as_ref()), (header::CACHE_CONTROL, "no-store")];
     (headers, bytes.clone()).into_response()
 }

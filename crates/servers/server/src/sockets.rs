@@ -62,10 +62,7 @@ pub(crate) async fn receive(socket: &mut WebSocket) -> Option<Result<Message, Re
     match timeout(SILENCE_MAX, socket.recv()).await {
         Ok(Some(Err(error))) if is_end(&error) => None,
         Ok(message) => message.map(|message| message.map_err(|error| Refusal(error.to_string()))),
-        Err(_) => Some(Err(Refusal(format!(
-            "the other end sent nothing for {} s",
-            SILENCE_MAX.as_secs()
-        )))),
+        Err(_) => Some(Err(Refusal(format!("the other end sent nothing for {} s", SILENCE_MAX.as_secs())))),
     }
 }
 
@@ -75,19 +72,12 @@ pub(crate) fn left() -> Refusal {
 }
 
 fn broken(error: &axum::Error) -> Refusal {
-    if is_end(error) {
-        left()
-    } else {
-        Refusal(error.to_string())
-    }
+    if is_end(error) { left() } else { Refusal(error.to_string()) }
 }
 
 /// Reports whether the other end has left without closing the connection, as a program does when it ends or is killed.
 fn is_end(error: &axum::Error) -> bool {
-    error
-        .source()
-        .and_then(|error| error.downcast_ref())
-        .is_some_and(is_socket_end)
+    error.source().and_then(|error| error.downcast_ref()).is_some_and(is_socket_end)
 }
 
 /// Reports whether this error of a WebSocket means that the other end has left.
@@ -101,18 +91,13 @@ pub(crate) fn is_socket_end(error: &Error) -> bool {
 
 /// Reports whether this error of TCP or TLS means that the other end has left.
 pub(crate) fn has_left(error: &io::Error) -> bool {
-    matches!(
-        error.kind(),
-        ErrorKind::ConnectionReset | ErrorKind::BrokenPipe | ErrorKind::UnexpectedEof
-    )
+    matches!(error.kind(), ErrorKind::ConnectionReset | ErrorKind::BrokenPipe | ErrorKind::UnexpectedEof)
 }
 
 /// Closes a connection, with a reason for a person. The reason is cut off after [`REASON_BYTES_MAX`] bytes.
 pub(crate) async fn close(mut socket: WebSocket, why: &str) {
-    let frame = CloseFrame {
-        code: close_code::NORMAL,
-        reason: why[..why.floor_char_boundary(REASON_BYTES_MAX)].into(),
-    };
+    let frame =
+        CloseFrame { code: close_code::NORMAL, reason: why[..why.floor_char_boundary(REASON_BYTES_MAX)].into() };
     // The other end may already be gone.
     let _ = socket.send(Message::Close(Some(frame))).await;
 }

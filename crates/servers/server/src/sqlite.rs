@@ -183,9 +183,7 @@ impl SqliteStorage {
             return Err(failure.clone().into());
         }
         let Some(database) = &mut self.database else {
-            return Err(SqliteError::Damaged(
-                "the database must be read before it is written".to_owned(),
-            ));
+            return Err(SqliteError::Damaged("the database must be read before it is written".to_owned()));
         };
         if database.is_new {
             self.promised.create()?;
@@ -212,15 +210,9 @@ impl SqliteStorage {
         if let Some(closed) = self.database.take_if(|database| database.is_exclusive) {
             drop(closed.connection);
             let opened = connect_node(&self.location).and_then(|opened| opened.0.busy_timeout(BUSY).map(|()| opened));
-            let (connection, is_exclusive) = opened.map_err(|error| DiskError::Refused {
-                what: "open the database again",
-                why: error.to_string(),
-            })?;
-            self.database = Some(Database {
-                connection,
-                is_exclusive,
-                ..closed
-            });
+            let (connection, is_exclusive) = opened
+                .map_err(|error| DiskError::Refused { what: "open the database again", why: error.to_string() })?;
+            self.database = Some(Database { connection, is_exclusive, ..closed });
         }
         Ok(())
     }
@@ -234,9 +226,7 @@ impl Drop for SqliteStorage {
             && database.checkpoints.wait().is_ok()
         {
             // If this fails, the log stays, too.
-            let _ = database
-                .connection
-                .set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, false);
+            let _ = database.connection.set_db_config(DbConfig::SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, false);
         }
     }
 }
@@ -256,15 +246,10 @@ impl Database {
         }
         // Another program reads the log, so it must stay. The same bytes in the same places do not disturb the reader. The transaction prevents that
         // somebody writes other bytes there.
-        let transaction = self
-            .connection
-            .transaction_with_behavior(TransactionBehavior::Immediate)?;
+        let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         write_in_place(&location.log()).map_err(|error| match has_no_space(&error) {
             true => DiskError::NoRoom { why: error.to_string() },
-            false => DiskError::Refused {
-                what: "write the log of the database again",
-                why: error.to_string(),
-            },
+            false => DiskError::Refused { what: "write the log of the database again", why: error.to_string() },
         })?;
         transaction.rollback()?;
         Ok(())
@@ -385,12 +370,7 @@ fn can_wait<T: Default>(result: Result<T, impl Into<SqliteError>>) -> Result<T, 
 
 /// Returns the names of a database's files, in the order in which they must be deleted. SQLite would use a remaining `-wal` file for the next database.
 pub(crate) fn files() -> [String; 4] {
-    [
-        format!("{FILE}-wal"),
-        format!("{FILE}-shm"),
-        PROMISED_FILE.to_owned(),
-        FILE.to_owned(),
-    ]
+    [format!("{FILE}-wal"), format!("{FILE}-shm"), PROMISED_FILE.to_owned(), FILE.to_owned()]
 }
 
 impl Storage for SqliteStorage {
@@ -400,8 +380,7 @@ impl Storage for SqliteStorage {
 
     fn resume_at(&mut self, open: &OpenDisk) -> Result<(), DiskError> {
         // A database continues at its end. Only the header can be new, if an earlier version did not store the members.
-        self.changes
-            .extend(wal::identity_in(&open.again).map(Change::SetIdentity));
+        self.changes.extend(wal::identity_in(&open.again).map(Change::SetIdentity));
         Ok(())
     }
 
@@ -415,10 +394,8 @@ impl Storage for SqliteStorage {
     fn append(&mut self, records: &[u8]) -> Result<(), DiskError> {
         self.record_bytes += records.len();
         let identity = wal::identity_in(records).map(Change::SetIdentity);
-        let records = wal::records_in(records).map_err(|flaw| DiskError::Refused {
-            what: "write to the database",
-            why: flaw.to_string(),
-        })?;
+        let records = wal::records_in(records)
+            .map_err(|flaw| DiskError::Refused { what: "write to the database", why: flaw.to_string() })?;
         // The markers that confirm flushes in a log file are not needed here: `promised` has the number of the last flush.
         let has_data = |record: &wal::Record<_>| !matches!(record, wal::Record::Acknowledged | wal::Record::Sealed);
         let records = records.into_iter().filter(has_data).map(Change::Record);
@@ -473,11 +450,7 @@ fn is_damage(error: &rusqlite::Error) -> bool {
         error.sqlite_error_code(),
         Some(ErrorCode::DatabaseCorrupt | ErrorCode::NotADatabase | ErrorCode::Unknown)
     );
-    is_damaged
-        || matches!(
-            error,
-            InvalidColumnType(..) | IntegralValueOutOfRange(..) | FromSqlConversionFailure(..)
-        )
+    is_damaged || matches!(error, InvalidColumnType(..) | IntegralValueOutOfRange(..) | FromSqlConversionFailure(..))
 }
 
 /// Reports whether the database lacks its end. SQLite reads the pages of a long value past its cache, and then reports a file that is too short as
@@ -490,9 +463,7 @@ impl SqliteError {
     /// Returns the error of a database whose `last` flush is earlier than the `promised` one.
     fn lost_flush(promised: u64, location: &DatabaseLocation, last: u64) -> SqliteError {
         let path = location.path.display();
-        SqliteError::Damaged(format!(
-            "flush {promised} was acknowledged, but {path} ends with flush {last}"
-        ))
+        SqliteError::Damaged(format!("flush {promised} was acknowledged, but {path} ends with flush {last}"))
     }
 
     /// Converts the error of a read from this database.
@@ -500,20 +471,18 @@ impl SqliteError {
         match self {
             SqliteError::Damaged(why) => StorageReadError::Refused(why, Remedy::Wipe),
             SqliteError::OtherVersion(why) => StorageReadError::Refused(why, Remedy::Restart),
-            SqliteError::Sqlite(error) if is_cut(&error) => StorageReadError::Refused(
-                format!("{}: the end of the file is missing", path.display()),
-                Remedy::Wipe,
-            ),
+            SqliteError::Sqlite(error) if is_cut(&error) => {
+                StorageReadError::Refused(format!("{}: the end of the file is missing", path.display()), Remedy::Wipe)
+            }
             SqliteError::Sqlite(error) if is_damage(&error) => {
                 StorageReadError::Refused(format!("{}: {error}", path.display()), Remedy::Wipe)
             }
             SqliteError::Sqlite(error) if is_out_of_space(&error) => {
                 StorageReadError::Disk(DiskError::NoRoom { why: error.to_string() })
             }
-            SqliteError::Sqlite(error) => StorageReadError::Disk(DiskError::Refused {
-                what: "open the database",
-                why: error.to_string(),
-            }),
+            SqliteError::Sqlite(error) => {
+                StorageReadError::Disk(DiskError::Refused { what: "open the database", why: error.to_string() })
+            }
             SqliteError::File(error) => StorageReadError::Disk(error),
         }
     }
@@ -550,13 +519,10 @@ impl From<SqliteError> for DiskError {
             SqliteError::Damaged(why) | SqliteError::OtherVersion(why) => DiskError::Refused { what, why },
             SqliteError::Sqlite(error) if is_out_of_space(&error) => DiskError::NoRoom { why: error.to_string() },
             SqliteError::Sqlite(error) => match error.sqlite_error_code() {
-                Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked) => DiskError::NoRoom {
-                    why: "another program is writing to the database".to_owned(),
-                },
-                _ => DiskError::Refused {
-                    what,
-                    why: error.to_string(),
-                },
+                Some(ErrorCode::DatabaseBusy | ErrorCode::DatabaseLocked) => {
+                    DiskError::NoRoom { why: "another program is writing to the database".to_owned() }
+                }
+                _ => DiskError::Refused { what, why: error.to_string() },
             },
         }
     }
@@ -570,14 +536,8 @@ mod tests {
     #[test]
     fn every_connection_asks_for_full_flushes() {
         let folder = tempfile::tempdir().unwrap();
-        let location = DatabaseLocation {
-            path: folder.path().join("node.db"),
-            vfs: None,
-        };
+        let location = DatabaseLocation { path: folder.path().join("node.db"), vfs: None };
         let connection = connect(&location, OpenFlags::default()).unwrap();
-        assert_eq!(
-            connection.pragma_query_value(None, "fullfsync", |row| row.get(0)),
-            Ok(true)
-        );
+        assert_eq!(connection.pragma_query_value(None, "fullfsync", |row| row.get(0)), Ok(true));
     }
 }

@@ -18,10 +18,7 @@ pub(crate) struct StallWatch(Arc<Mutex<Option<Instant>>>);
 impl StallWatch {
     /// Returns the storage with each of its writes watched.
     pub(crate) fn around(&self, disk: Box<dyn Storage>) -> Box<dyn Storage> {
-        Box::new(Watched {
-            disk,
-            watch: self.clone(),
-        })
+        Box::new(Watched { disk, watch: self.clone() })
     }
 
     /// Returns the text for a person, if a write is stalled at `now`.

@@ -91,12 +91,7 @@ impl StoredState {
     }
 
     fn as_copy(&self) -> StoredCopy<'_> {
-        StoredCopy {
-            node: self.node,
-            hard_state: self.hard_state,
-            snapshot: self.snapshot.as_ref(),
-            log: &self.log,
-        }
+        StoredCopy { node: self.node, hard_state: self.hard_state, snapshot: self.snapshot.as_ref(), log: &self.log }
     }
 
     /// Returns the term and index of the last entry.
@@ -192,10 +187,7 @@ enum Owner {
 impl<'a> Store<'a> {
     /// Returns the data of this cluster in the files of this machine.
     pub fn of(config: &'a ClusterConfig) -> Store<'a> {
-        Store {
-            files: Files::REAL,
-            config,
-        }
+        Store { files: Files::REAL, config }
     }
 
     /// Reads the complete data of a node, and verifies every checksum. The folder can also have a backup.
@@ -209,13 +201,8 @@ impl<'a> Store<'a> {
     fn read_folder(self, folder: &Path, node: NodeId, owner: Owner) -> Result<StoredState, ReadError> {
         const ADVICE: &str = "Stop the node first. Or copy its data with `ftq store backup --to DIR`, and read the copy with `--data DIR`";
         // A folder without a lock is a backup, which can be on a medium that nobody may write to.
-        let lock = self
-            .files
-            .exists(&folder.join(LOCK))
-            .then(|| self.files.lock(folder, node));
-        let _lock = lock
-            .transpose()
-            .map_err(|why| ReadError::Unavailable(format!("{why}. {ADVICE}")))?;
+        let lock = self.files.exists(&folder.join(LOCK)).then(|| self.files.lock(folder, node));
+        let _lock = lock.transpose().map_err(|why| ReadError::Unavailable(format!("{why}. {ADVICE}")))?;
         let storage = self.only_kind(folder, node).map_err(ReadError::Unavailable)?;
         self.read_from(folder, storage, node, owner)
     }
@@ -259,9 +246,7 @@ impl<'a> Store<'a> {
     /// Returns where to look for the address of a copy whose log has none. After a move, `cluster.toml` has the new address, also for the
     /// folder that was left behind.
     fn first_addresses<'b>(&'b self, copy: &'b StoredState) -> &'b [Member] {
-        copy.served_at
-            .as_ref()
-            .map_or(self.config.nodes.as_slice(), std::slice::from_ref)
+        copy.served_at.as_ref().map_or(self.config.nodes.as_slice(), std::slice::from_ref)
     }
 
     fn identity(self, node: NodeId) -> Identity {
@@ -302,9 +287,7 @@ impl<'a> Store<'a> {
         state.served_at = self.files.last_address(folder, node);
         // The log files of a copy may lack the file with their length. But a copy was flushed completely, and a marker at its end says so.
         if is_copy && !state.is_confirmed {
-            return Err(ReadError::Damaged(
-                "the copy is incomplete: the end of its log is missing".to_owned(),
-            ));
+            return Err(ReadError::Damaged("the copy is incomplete: the end of its log is missing".to_owned()));
         }
         Ok(state)
     }
@@ -318,18 +301,12 @@ impl<'a> Store<'a> {
         owner: Owner,
     ) -> Result<StoredState, ReadError> {
         let [first, second] = files;
-        let identity = owner_of(files)
-            .filter(|_| owner == Owner::AnyMembers)
-            .unwrap_or(self.identity(node));
+        let identity = owner_of(files).filter(|_| owner == Owner::AnyMembers).unwrap_or(self.identity(node));
         let found = wal::recover(identity, [first, second]).map_err(|damage| match damage.what.is_damage() {
             true => ReadError::Damaged(damage.to_string()),
             false => ReadError::Unavailable(format!("{node}: {damage}")),
         })?;
-        if found
-            .snapshot
-            .as_ref()
-            .is_some_and(|snapshot| snapshot.contents().is_none())
-        {
+        if found.snapshot.as_ref().is_some_and(|snapshot| snapshot.contents().is_none()) {
             return Err(ReadError::Unavailable(format!(
                 "{node}: this version cannot read the members in its snapshot"
             )));
@@ -340,10 +317,7 @@ impl<'a> Store<'a> {
             identity,
             storage,
             hard_state: found.hard_state,
-            committed: found
-                .snapshot
-                .as_ref()
-                .map_or(LogIndex::ZERO, |snapshot| snapshot.last_included_index),
+            committed: found.snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.last_included_index),
             snapshot: found.snapshot,
             log: found.log,
             is_confirmed: found.confirmed_bytes > 0 || first.len() + second.len() == 0,
@@ -372,19 +346,13 @@ impl<'a> Store<'a> {
         let mut writer = Writer::new(self.identity(state.node), 0, 0);
         writer.whole(state.snapshot.as_ref(), state.hard_state, &state.log, &mut bytes);
         let mut storage = self.files.storage_in(folder, to)?;
-        let empty = OpenDisk {
-            file: 0,
-            keep: 0,
-            again: Vec::new(),
-        };
+        let empty = OpenDisk { file: 0, keep: 0, again: Vec::new() };
         storage.read().map_err(|error| match error {
             StorageReadError::Refused(why, _) => why,
             StorageReadError::Disk(error) => error.message_for(SYSTEM),
         })?;
         let appended = storage.resume_at(&empty).and_then(|()| storage.append(&bytes));
-        let flushed = appended
-            .and_then(|()| storage.flush())
-            .map_err(|error| error.message_for(SYSTEM))?;
+        let flushed = appended.and_then(|()| storage.flush()).map_err(|error| error.message_for(SYSTEM))?;
         if !flushed {
             let why = storage.out_of_space().unwrap_or_default();
             return Err(format!("there is no space for the new files: {why}"));

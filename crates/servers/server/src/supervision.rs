@@ -131,11 +131,7 @@ impl NodeStreamWriter {
 pub(crate) fn read_message(input: &mut impl Read, bytes_max: usize) -> io::Result<Option<Vec<u8>>> {
     let mut length = [0; 4];
     if let Err(error) = input.read_exact(&mut length) {
-        return if error.kind() == ErrorKind::UnexpectedEof {
-            Ok(None)
-        } else {
-            Err(error)
-        };
+        return if error.kind() == ErrorKind::UnexpectedEof { Ok(None) } else { Err(error) };
     }
     let mut message = vec![0; checked_length(u32::from_le_bytes(length), bytes_max)?];
     input.read_exact(&mut message)?;
@@ -147,9 +143,6 @@ fn checked_length(length: u32, bytes_max: usize) -> io::Result<usize> {
     if length <= bytes_max {
         Ok(length)
     } else {
-        Err(io::Error::new(
-            ErrorKind::InvalidData,
-            format!("a message of {length} bytes"),
-        ))
+        Err(io::Error::new(ErrorKind::InvalidData, format!("a message of {length} bytes")))
     }
 }

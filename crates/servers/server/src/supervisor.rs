@@ -155,14 +155,9 @@ impl Supervisor {
         }
         let boots = self.boots.entry(id).or_default();
         *boots += 1;
-        let supervised = Supervised {
-            boot: *boots,
-            waits,
-            is_recorded: self.recorder.is_some(),
-        };
+        let supervised = Supervised { boot: *boots, waits, is_recorded: self.recorder.is_some() };
         let running = self.spawn_process(id, supervised);
-        self.nodes
-            .insert(id, running.map_err(|error| format!("{id} cannot be started: {error}"))?);
+        self.nodes.insert(id, running.map_err(|error| format!("{id} cannot be started: {error}"))?);
         Ok(())
     }
 
@@ -207,12 +202,7 @@ impl Supervisor {
             forward_output((node, boot), output, &reader, recorder.as_ref());
         })?;
         self.forwarders.insert(id, forwarder);
-        Ok(RunningNode {
-            boot: supervised.boot,
-            child,
-            input,
-            page,
-        })
+        Ok(RunningNode { boot: supervised.boot, child, input, page })
     }
 
     /// Attaches a page to a node, and starts the node if it does not run. In both cases, the page must then send [`ToNode::Boot`].
@@ -230,14 +220,8 @@ impl Supervisor {
             return Err("another page shows this cluster. Close it, and reload this one".to_owned());
         }
         let (sender, messages) = mpsc::channel(MESSAGES_MAX);
-        *page = Some(AttachedPage {
-            has_state: !runs,
-            messages: sender,
-        });
-        Ok(NodeStream {
-            boot: node.boot,
-            messages,
-        })
+        *page = Some(AttachedPage { has_state: !runs, messages: sender });
+        Ok(NodeStream { boot: node.boot, messages })
     }
 
     /// Detaches the page from a node. The node keeps running.
@@ -252,10 +236,7 @@ impl Supervisor {
     pub(crate) fn send(&mut self, id: NodeId, message: &[u8]) {
         if let Some(node) = self.nodes.get_mut(&id) {
             let length = u32::try_from(message.len()).unwrap_or(u32::MAX).to_le_bytes();
-            let sent = node
-                .input
-                .write_all(&length)
-                .and_then(|()| node.input.write_all(message));
+            let sent = node.input.write_all(&length).and_then(|()| node.input.write_all(message));
             if sent.is_err() {
                 // The node has ended, or has stopped reading in the middle of a message. Without input it exits, and `take_ended` finds it.
                 let _ = node.input.shutdown(Shutdown::Both);
@@ -304,9 +285,7 @@ impl Supervisor {
     /// Returns the nodes that have ended by themselves since the last call.
     pub fn take_ended(&mut self) -> Vec<(NodeId, ExitStatus)> {
         let ended = self.nodes.iter_mut();
-        let ended: Vec<_> = ended
-            .filter_map(|(id, node)| Some((*id, node.child.try_wait().ok()??)))
-            .collect();
+        let ended: Vec<_> = ended.filter_map(|(id, node)| Some((*id, node.child.try_wait().ok()??))).collect();
         for (id, _) in &ended {
             self.nodes.remove(id);
         }

@@ -13,9 +13,7 @@ pub(crate) const FILE_BYTES_MAX: u64 = 256 * 1024;
 /// Starts a thread.
 pub(crate) fn spawn(name: &str, run: impl FnOnce() + Send + 'static) -> Result<(), String> {
     let thread = thread::Builder::new().name(name.to_owned()).spawn(run);
-    thread
-        .map(drop)
-        .map_err(|error| format!("the system starts no thread for the {name}: {error}"))
+    thread.map(drop).map_err(|error| format!("the system starts no thread for the {name}: {error}"))
 }
 
 /// Returns a runtime for connections. It serves all of them on the thread that calls `block_on`.
@@ -135,10 +133,7 @@ impl<R: Read> Lines<R> {
     pub fn of(mut text: R) -> io::Result<Lines<R>> {
         let mut start = Vec::new();
         text.by_ref().take(2).read_to_end(&mut start)?;
-        Ok(Lines {
-            encoding: Encoding::detect(&start),
-            text: Cursor::new(start).chain(text),
-        })
+        Ok(Lines { encoding: Encoding::detect(&start), text: Cursor::new(start).chain(text) })
     }
 }
 
@@ -183,20 +178,9 @@ mod tests {
     fn lines_of_any_program_can_be_read() {
         const TEXT: &str = "push 1 5\r\n\r\npop 1\rpop 2\n\n# ö\n";
         let (low_first, high_first) = (utf16_bytes(TEXT, u16::to_le_bytes), utf16_bytes(TEXT, u16::to_be_bytes));
-        for bytes in [
-            TEXT.as_bytes(),
-            format!("\u{feff}{TEXT}").as_bytes(),
-            &low_first,
-            &high_first,
-            &low_first[2..],
-        ] {
+        for bytes in [TEXT.as_bytes(), format!("\u{feff}{TEXT}").as_bytes(), &low_first, &high_first, &low_first[2..]] {
             let lines: Result<Vec<String>, _> = Lines::of(bytes).unwrap().collect();
-            assert_eq!(
-                lines.unwrap(),
-                ["push 1 5", "pop 1", "pop 2", "# ö"],
-                "{:x?}",
-                &bytes[..4]
-            );
+            assert_eq!(lines.unwrap(), ["push 1 5", "pop 1", "pop 2", "# ö"], "{:x?}", &bytes[..4]);
         }
         assert_eq!(Lines::of(&b""[..]).unwrap().count(), 0);
         let last = Lines::of(&b"pop \xff"[..]).unwrap().next().unwrap();

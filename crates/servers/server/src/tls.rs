@@ -114,13 +114,8 @@ impl TlsFiles {
 
     /// Returns the authority that the file has now, or else the last one that it had.
     fn authority(&self) -> Result<Arc<RootCertStore>, String> {
-        self.read_authority().or_else(|why| {
-            self.roots
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner)
-                .clone()
-                .ok_or(why)
-        })
+        self.read_authority()
+            .or_else(|why| self.roots.lock().unwrap_or_else(PoisonError::into_inner).clone().ok_or(why))
     }
 }
 
@@ -219,9 +214,6 @@ fn certificates(file: &Path) -> Result<Vec<CertificateDer<'static>>, String> {
     match certificates {
         Ok(certificates) if !certificates.is_empty() => Ok(certificates),
         Ok(_) => Err(format!("{}: it has no certificate in PEM", file.display())),
-        Err(_) => Err(format!(
-            "{}: it has an incomplete or damaged certificate",
-            file.display()
-        )),
+        Err(_) => Err(format!("{}: it has an incomplete or damaged certificate", file.display())),
     }
 }

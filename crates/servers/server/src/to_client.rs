@@ -6,9 +6,7 @@ use raft_core::Term;
 use serde::{Deserialize, Serialize};
 
 /// A read that needs a leader. Its answer does not matter. No queue can have its label, so the debug file can tell it from the reads of clients.
-pub(crate) const PROBE: Read = Read::GetQid {
-    label: Label(i32::MIN as i64),
-};
+pub(crate) const PROBE: Read = Read::GetQid { label: Label(i32::MIN as i64) };
 
 /// A message from a node to a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -68,11 +66,7 @@ mod tests {
     fn the_limit_is_noted_exactly_when_the_queues_refuse_a_key() {
         let mut queues = FtQueue::default();
         for key in 1..=KEYS_MAX as u64 + 1 {
-            let request = Request::OpenKeyedSession {
-                nonce: key,
-                key,
-                elapsed_ms: 0,
-            };
+            let request = Request::OpenKeyedSession { nonce: key, key, elapsed_ms: 0 };
             let note = KeyNote::of(&request, &queues);
             let is_refused = queues.apply(key, &request.command().unwrap()) == Output::TooManyKeys;
             assert_eq!(note, is_refused.then_some(KeyNote::LimitReached));

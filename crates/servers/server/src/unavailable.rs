@@ -41,10 +41,7 @@ pub(crate) fn summary(obstacles: BTreeMap<NodeId, String>) -> Option<String> {
             None => groups.push((vec![node.to_string()], why)),
         }
     }
-    let parts: Vec<String> = groups
-        .iter()
-        .map(|(nodes, why)| format!("{}: {why}", nodes.join(", ")))
-        .collect();
+    let parts: Vec<String> = groups.iter().map(|(nodes, why)| format!("{}: {why}", nodes.join(", "))).collect();
     (!parts.is_empty()).then(|| parts.join("; "))
 }
 

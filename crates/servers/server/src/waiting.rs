@@ -99,10 +99,7 @@ impl Wait<'_> {
             return None;
         }
         let voters = self.members.voters().count();
-        let (count, needed) = (
-            self.members.voters().filter(|id| self.counts(*id)).count(),
-            voters / 2 + 1,
-        );
+        let (count, needed) = (self.members.voters().filter(|id| self.counts(*id)).count(), voters / 2 + 1);
         let tally = match self.reason {
             Reason::New(_) | Reason::PutBack(Lack::Founders, _) if self.needs_all_founders() => format!(
                 "Founders that answer: {} of {voters}; all must answer, because an absent one may have the data of \
@@ -113,11 +110,7 @@ impl Wait<'_> {
             _ if count >= needed => "An election needs a majority of both the old and the new voters".to_owned(),
             _ => format!("Voters that answer and can vote: {count} of {voters}; an election needs {needed}"),
         };
-        let absent = Vec::from_iter(
-            self.absent()
-                .filter(|id| !self.strangers.contains(id))
-                .map(|id| id.to_string()),
-        );
+        let absent = Vec::from_iter(self.absent().filter(|id| !self.strangers.contains(id)).map(|id| id.to_string()));
         let start = (!absent.is_empty()).then(|| {
             format!(
                 "Start {}, or check why {} not answer",
@@ -125,14 +118,8 @@ impl Wait<'_> {
                 if absent.len() == 1 { "it does" } else { "they do" }
             )
         });
-        let other_ways = [self.last_resort(), self.alternative()]
-            .into_iter()
-            .flatten()
-            .map(str::to_owned);
-        let sentences = [self.reason.to_string(), tally]
-            .into_iter()
-            .chain(start)
-            .chain(other_ways);
+        let other_ways = [self.last_resort(), self.alternative()].into_iter().flatten().map(str::to_owned);
+        let sentences = [self.reason.to_string(), tally].into_iter().chain(start).chain(other_ways);
         Some(Vec::from_iter(sentences).join(". "))
     }
 
@@ -148,17 +135,11 @@ impl Wait<'_> {
 
     fn needs_all_founders(&self) -> bool {
         let is_restored = matches!(self.reason, Reason::PutBack(Lack::Founders, _));
-        is_restored
-            || self
-                .answers
-                .iter()
-                .any(|answer| answer.founds_with == Some(Quorum::All))
+        is_restored || self.answers.iter().any(|answer| answer.founds_with == Some(Quorum::All))
     }
 
     fn absent(&self) -> impl Iterator<Item = NodeId> {
-        self.members
-            .voters()
-            .filter(|id| self.answers.iter().all(|answer| answer.id != *id))
+        self.members.voters().filter(|id| self.answers.iter().all(|answer| answer.id != *id))
     }
 
     fn hears_data(&self) -> bool {
@@ -167,9 +148,7 @@ impl Wait<'_> {
 
     /// Returns what helps if starting the other nodes does not. A recovery needs data, and cannot read logs in memory.
     fn last_resort(&self) -> Option<&'static str> {
-        let can_elect = self
-            .members
-            .is_majority(|id| self.counts(id) || self.absent().any(|other| other == id));
+        let can_elect = self.members.is_majority(|id| self.counts(id) || self.absent().any(|other| other == id));
         match self.reason {
             Reason::New(_) if self.answers.iter().all(Answer::is_willing) => None,
             Reason::New(Quorum::Majority) if can_elect => None,

@@ -59,11 +59,7 @@ pub(crate) struct Climb<'a> {
 /// Ends the work if the simulator finds harm in a run.
 fn end_if_harmful(scenario: Scenario, way: Way) -> Result<(), End> {
     match sim::run(&scenario, |_| true).violation.filter(is_harm) {
-        Some(violation) => Err(End::Harm(Box::new(Finding {
-            scenario,
-            violation,
-            way,
-        }))),
+        Some(violation) => Err(End::Harm(Box::new(Finding { scenario, violation, way }))),
         None => Ok(()),
     }
 }
@@ -105,11 +101,7 @@ impl<'a> Climb<'a> {
     pub(crate) fn report(&mut self, part: f64) -> Result<(), End> {
         let done = self.share.start + part.min(1.0) * (self.share.end - self.share.start);
         self.done = done.clamp(self.done, 1.0);
-        let effort = Effort {
-            way: self.way,
-            done: self.done,
-            stall: self.stall.as_ref(),
-        };
+        let effort = Effort { way: self.way, done: self.done, stall: self.stall.as_ref() };
         (self.goes_on)(effort).ok_or(End::Stopped)
     }
 
@@ -257,9 +249,8 @@ impl<'a> Climb<'a> {
             // The wait for a commit takes most of the time of a run that stalls.
             runs.iter_mut().for_each(|run| run.settings.checks_liveness = false);
         }
-        let outcomes = self.on_threads(&runs, (1, part), |run| {
-            sim::run(run, |so_far| so_far.events < EVENTS_OF_RUN_MAX)
-        })?;
+        let outcomes =
+            self.on_threads(&runs, (1, part), |run| sim::run(run, |so_far| so_far.events < EVENTS_OF_RUN_MAX))?;
         for (run, outcome) in runs.into_iter().zip(&outcomes) {
             if let Some(violation) = &outcome.violation {
                 self.keep(run, violation)?;
@@ -302,10 +293,6 @@ impl<'a> Climb<'a> {
                 goes_on() && work < NODE_SECONDS_MAX
             })
         })?;
-        Ok(Finding {
-            scenario: shrunk.scenario,
-            violation: shrunk.violation,
-            way: self.way,
-        })
+        Ok(Finding { scenario: shrunk.scenario, violation: shrunk.violation, way: self.way })
     }
 }

@@ -63,9 +63,7 @@ fn try_all(climb: &mut Climb<'_>, edits: &Edits) -> Result<(), End> {
 
     climb.begin(Way::Situations, 0.0);
     let of_situations = Vec::from_iter(SITUATIONS.iter().flat_map(|situation| situation.runs(edits)));
-    try_seeds(climb, of_situations.len() as u64, |number| {
-        of_situations[number as usize].clone()
-    })?;
+    try_seeds(climb, of_situations.len() as u64, |number| of_situations[number as usize].clone())?;
     climb.begin(Way::Seeds, share(WORK_OF_SEEDS));
     climb.searched.seconds = seeds::SECONDS;
     climb.searched.seeds = try_seeds(climb, SEEDS, |seed| seeds::run_of(seed, edits))?;

@@ -29,15 +29,15 @@ pub(crate) fn known_plans(rule: Rule, features: Features) -> Vec<Plan> {
         Rule::IgnoreLateFsync => vec![plan(0, u64::MAX, late_flush())],
         Rule::OnlyAcceptanceConfirms => vec![plan(0, u64::MAX, late_refusal())],
         Rule::ApplyBeforeRead => vec![plan(0, u64::MAX, read_during_backlog())],
-        Rule::CommitByBothMajorities => (1..=ALL_ROUNDS)
-            .map(|rounds| plan(2, u64::MAX, commit_by_old_voters(rounds)))
-            .collect(),
-        Rule::CommitBeforeChange => (1..=ALL_ROUNDS)
-            .map(|rounds| plan(2, u64::MAX, early_end_of_change(rounds)))
-            .collect(),
-        Rule::ConfigurationFollowsTruncation => (1..=ALL_ROUNDS)
-            .map(|rounds| plan(2, u64::MAX, dropped_configuration(rounds)))
-            .collect(),
+        Rule::CommitByBothMajorities => {
+            (1..=ALL_ROUNDS).map(|rounds| plan(2, u64::MAX, commit_by_old_voters(rounds))).collect()
+        }
+        Rule::CommitBeforeChange => {
+            (1..=ALL_ROUNDS).map(|rounds| plan(2, u64::MAX, early_end_of_change(rounds))).collect()
+        }
+        Rule::ConfigurationFollowsTruncation => {
+            (1..=ALL_ROUNDS).map(|rounds| plan(2, u64::MAX, dropped_configuration(rounds))).collect()
+        }
         Rule::HardStateInOneRecord => vec![plan(0, u64::MAX, torn_vote())],
         Rule::RefuseDamagedLog => vec![plan(0, u64::MAX, damaged_log())],
         _ => Vec::new(),
@@ -51,19 +51,12 @@ fn with_queue() -> Vec<Play> {
 
 /// Returns the plays in which a leader confirms a push that only these followers have.
 fn push(leader: NodeId, followers: &[NodeId]) -> Vec<Play> {
-    vec![
-        Play::Command(leader),
-        Play::Rounds(leader, followers.to_vec(), ALL_TRIPS),
-    ]
+    vec![Play::Command(leader), Play::Rounds(leader, followers.to_vec(), ALL_TRIPS)]
 }
 
 /// Returns the plays in which a node wins with these votes, and a client pops there.
 fn win_and_pop(leader: NodeId, voters: &[NodeId]) -> Vec<Play> {
-    let pops = Play::Pops {
-        client: POPPING_CLIENT,
-        leader,
-        followers: voters.to_vec(),
-    };
+    let pops = Play::Pops { client: POPPING_CLIENT, leader, followers: voters.to_vec() };
     vec![Play::Stand(leader, voters.to_vec()), pops]
 }
 
@@ -71,11 +64,7 @@ fn win_and_pop(leader: NodeId, voters: &[NodeId]) -> Vec<Play> {
 fn forgotten_vote() -> Vec<Play> {
     let heartbeat = Play::Rounds(ONE, vec![THREE], 1);
     let won = [Play::Rival(TWO, Vec::new()), Play::Rival(ONE, vec![THREE])];
-    [
-        won.to_vec(),
-        vec![Play::Heartbeat(ONE), heartbeat, Play::Canvass(TWO, vec![THREE])],
-    ]
-    .concat()
+    [won.to_vec(), vec![Play::Heartbeat(ONE), heartbeat, Play::Canvass(TWO, vec![THREE])]].concat()
 }
 
 /// A snapshot reaches Node 3 again, after it has stored later pushes that Node 2 lacks.
@@ -134,18 +123,8 @@ fn late_refusal() -> Vec<Play> {
 
 /// Node 1 starts again and wins. It commits a push behind so many entries that it has not applied it when a read is ready.
 fn read_during_backlog() -> Vec<Play> {
-    let read = [
-        Play::Stand(ONE, vec![TWO]),
-        Play::Read(ONE),
-        Play::Rounds(ONE, vec![TWO], ALL_TRIPS),
-    ];
-    [
-        with_queue(),
-        vec![Play::Backlog(ONE, TWO, 5)],
-        push(ONE, &[TWO]),
-        read.to_vec(),
-    ]
-    .concat()
+    let read = [Play::Stand(ONE, vec![TWO]), Play::Read(ONE), Play::Rounds(ONE, vec![TWO], ALL_TRIPS)];
+    [with_queue(), vec![Play::Backlog(ONE, TWO, 5)], push(ONE, &[TWO]), read.to_vec()].concat()
 }
 
 /// Node 2 commits with the old voters, and Node 1 wins with the new ones.
@@ -163,10 +142,7 @@ fn commit_by_old_voters(rounds: u8) -> Vec<Play> {
 /// Returns the plays that begin a change to the voters 1, 4 and 5. After the right number of rounds, only Node 1 has the joint
 /// configuration.
 fn half_a_change(rounds: u8) -> Vec<Play> {
-    vec![
-        Play::SetVoters(ONE, 0b11001),
-        Play::Rounds(ONE, vec![TWO, THREE, FOUR, FIVE], rounds),
-    ]
+    vec![Play::SetVoters(ONE, 0b11001), Play::Rounds(ONE, vec![TWO, THREE, FOUR, FIVE], rounds)]
 }
 
 /// Node 1 wins again, and at once leaves the joint configuration that the old voters lack. They elect Node 2.
@@ -190,14 +166,7 @@ fn dropped_configuration(rounds: u8) -> Vec<Play> {
         Play::Rounds(ONE, vec![FOUR], ALL_TRIPS),
         Play::Rounds(ONE, vec![TWO], 1),
     ];
-    [
-        with_queue(),
-        half_a_change(rounds),
-        overwritten.to_vec(),
-        push(ONE, &[FOUR]),
-        win_and_pop(TWO, &[THREE]),
-    ]
-    .concat()
+    [with_queue(), half_a_change(rounds), overwritten.to_vec(), push(ONE, &[FOUR]), win_and_pop(TWO, &[THREE])].concat()
 }
 
 /// Node 3 has voted for Node 1 in term 2, and hears of term 3. Its disk keeps the empty vote but not the term, so it votes for Node 2, too.

@@ -26,11 +26,7 @@ pub(crate) struct KnownStall {
 
 impl KnownStall {
     pub(crate) fn of(rule: Rule) -> Option<KnownStall> {
-        let change = |voters, removed| FaultSpec::ChangeMembers {
-            voters,
-            learners: 0,
-            removed,
-        };
+        let change = |voters, removed| FaultSpec::ChangeMembers { voters, learners: 0, removed };
         let (condition, spares, faults) = match rule {
             Rule::NoOpOnElection => ("when clients only read after an election", 0, vec![(900, LEADER_CRASH)]),
             Rule::TransferHasDeadline => (
@@ -43,11 +39,9 @@ impl KnownStall {
                 2,
                 vec![(700, crash(4)), (700, crash(5)), (1_000, change(0b11000, 0b00110))],
             ),
-            Rule::RemovedLeaderStepsDown => (
-                "after the leader was removed",
-                0,
-                vec![(900, FaultSpec::RemoveLeader { stays_learner: false })],
-            ),
+            Rule::RemovedLeaderStepsDown => {
+                ("after the leader was removed", 0, vec![(900, FaultSpec::RemoveLeader { stays_learner: false })])
+            }
             Rule::KeepLastVoter => ("after all voters were removed", 0, vec![(900, change(0, 0b111))]),
             _ => return None,
         };
@@ -57,12 +51,7 @@ impl KnownStall {
             Rule::RemovedLeaderStepsDown => Some(Operation::Write(Write::Push { qid, item: 17 })),
             _ => None,
         };
-        Some(KnownStall {
-            condition,
-            spares,
-            faults,
-            call,
-        })
+        Some(KnownStall { condition, spares, faults, call })
     }
 
     /// Returns its runs without a rule.
@@ -74,17 +63,11 @@ impl KnownStall {
             let settings = &mut run.settings;
             (settings.spares, settings.duration, settings.checks_all_running) = (self.spares, lasts, true);
             settings.checks_liveness = self.call.is_none();
-            let fault = |&(ms, what): &_| Fault {
-                at: at(ms),
-                lasts,
-                what,
-            };
+            let fault = |&(ms, what): &_| Fault { at: at(ms), lasts, what };
             run.faults = self.faults.iter().map(fault).collect();
             if let Some(call) = self.call.clone() {
-                run.operations = vec![
-                    (at(600), 0, Operation::Write(Write::CreateQueue { label: Label(1) })),
-                    (at(1_500), 0, call),
-                ];
+                run.operations =
+                    vec![(at(600), 0, Operation::Write(Write::CreateQueue { label: Label(1) })), (at(1_500), 0, call)];
             }
             run
         })

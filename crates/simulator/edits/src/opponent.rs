@@ -48,12 +48,7 @@ impl Opponent {
             let push = position.map(|_| Play::Command(NodeId(1)));
             (plan.plays).splice(1..1, [Play::Create(NodeId(1))].into_iter().chain(push));
         }
-        let mut opponent = Opponent {
-            random,
-            plan,
-            has_clients,
-            candidates: vec![NodeId(1)],
-        };
+        let mut opponent = Opponent { random, plan, has_clients, candidates: vec![NodeId(1)] };
         if position.is_none() {
             opponent.add_work(NodeId(1));
         }
@@ -64,10 +59,7 @@ impl Opponent {
     pub(crate) fn plan_after(seed: u64, opening: &Opening) -> Plan {
         let mut opponent = Opponent {
             random: ChaCha8Rng::seed_from_u64(seed),
-            plan: Plan {
-                opening: opening.clone(),
-                plays: Vec::new(),
-            },
+            plan: Plan { opening: opening.clone(), plays: Vec::new() },
             has_clients: false,
             candidates: Vec::new(),
         };
@@ -93,11 +85,7 @@ impl Opponent {
         self.plan.plays.push(Play::Heartbeat(leader));
         self.plan.plays.push(Play::Rounds(leader, followers.clone(), ALL_TRIPS));
         if self.has_clients {
-            self.plan.plays.push(Play::Pops {
-                client: POPPING_CLIENT,
-                leader,
-                followers,
-            });
+            self.plan.plays.push(Play::Pops { client: POPPING_CLIENT, leader, followers });
         }
         self.plan
     }
@@ -180,22 +168,13 @@ impl Opponent {
     }
 
     fn add_contact(&mut self, leader: NodeId, follower: NodeId) {
-        let exchange = |trips, holds_reply| Play::Exchange {
-            leader,
-            follower,
-            trips,
-            holds_reply,
-        };
+        let exchange = |trips, holds_reply| Play::Exchange { leader, follower, trips, holds_reply };
         let (random, plays) = (&mut self.random, &mut self.plan.plays);
         match random.random_range(0..10) {
             0 | 1 => plays.extend([Play::Heartbeat(leader), exchange(1, false)]),
             2 => plays.push(exchange(random.random_range(1..=2), true)),
             3 => {
-                let (from, to) = if random.random() {
-                    (leader, follower)
-                } else {
-                    (follower, leader)
-                };
+                let (from, to) = if random.random() { (leader, follower) } else { (follower, leader) };
                 plays.extend([exchange(ALL_TRIPS, false), Play::OldMessage(from, to, random.random())]);
             }
             4 => plays.extend([

@@ -96,21 +96,13 @@ impl Plan {
         let mut play = |(position, play)| {
             let leader = stage.latest_leader();
             let played = stage.play(play);
-            replaced.extend(
-                leader
-                    .filter(|_| leader != stage.latest_leader())
-                    .map(|id| (id, position)),
-            );
+            replaced.extend(leader.filter(|_| leader != stage.latest_leader()).map(|id| (id, position)));
             played
         };
         let harm = (outcome.violation).or_else(|| self.plays.iter().enumerate().try_for_each(&mut play).err());
         let (moves, conflict) = stage.end();
         scenario.moves.extend(moves);
-        Played {
-            scenario,
-            harm: harm.or(conflict),
-            replaced,
-        }
+        Played { scenario, harm: harm.or(conflict), replaced }
     }
 
     /// Returns the run of a harmful plan, without the plays and messages that its harm does not need. `goes_on` can end that early.

@@ -30,20 +30,11 @@ pub(crate) enum Play {
     /// The clients that wait for an answer ask this leader.
     Retry(NodeId),
     /// A client pops at a leader until the queue is empty. These followers hear from the leader meanwhile.
-    Pops {
-        client: u16,
-        leader: NodeId,
-        followers: Vec<NodeId>,
-    },
+    Pops { client: u16, leader: NodeId, followers: Vec<NodeId> },
     /// A leader sends heartbeats. Its earlier messages that have not arrived are lost.
     Heartbeat(NodeId),
     /// A leader and a follower exchange their latest messages, up to so many times. The last reply can stay on its way.
-    Exchange {
-        leader: NodeId,
-        follower: NodeId,
-        trips: u8,
-        holds_reply: bool,
-    },
+    Exchange { leader: NodeId, follower: NodeId, trips: u8, holds_reply: bool },
     /// A leader exchanges messages with all these followers at once, up to so many times.
     Rounds(NodeId, Vec<NodeId>, u8),
     /// A leader brings a follower up to the last entry of an earlier term, as if no more had fitted into the message.
@@ -75,23 +66,12 @@ pub(crate) enum Play {
 impl Play {
     /// Returns the play in which a leader brings a follower up to date.
     pub(crate) fn whole_exchange(leader: NodeId, follower: NodeId) -> Play {
-        Play::Exchange {
-            leader,
-            follower,
-            trips: ALL_TRIPS,
-            holds_reply: false,
-        }
+        Play::Exchange { leader, follower, trips: ALL_TRIPS, holds_reply: false }
     }
 
     /// Lets a candidate or a last leader turn to all these nodes.
     pub(crate) fn widen(&mut self, nodes: &[NodeId]) {
-        if let Play::Stand(own, others)
-        | Play::Pops {
-            leader: own,
-            followers: others,
-            ..
-        } = self
-        {
+        if let Play::Stand(own, others) | Play::Pops { leader: own, followers: others, .. } = self {
             let further = Vec::from_iter(nodes.iter().filter(|id| *id != own && !others.contains(id)).copied());
             others.extend(further);
         }
@@ -100,41 +80,20 @@ impl Play {
     /// Returns plays that do a little less than this one.
     pub(crate) fn simpler(&self) -> Vec<Play> {
         match *self {
-            Play::Exchange {
-                leader,
-                follower,
-                trips,
-                holds_reply,
-            } => {
-                let exchange = |trips| Play::Exchange {
-                    leader,
-                    follower,
-                    trips,
-                    holds_reply,
-                };
+            Play::Exchange { leader, follower, trips, holds_reply } => {
+                let exchange = |trips| Play::Exchange { leader, follower, trips, holds_reply };
                 (1..trips).map(exchange).collect()
             }
-            Play::Rounds(leader, ref followers, rounds) => (1..rounds)
-                .map(|rounds| Play::Rounds(leader, followers.clone(), rounds))
-                .collect(),
+            Play::Rounds(leader, ref followers, rounds) => {
+                (1..rounds).map(|rounds| Play::Rounds(leader, followers.clone(), rounds)).collect()
+            }
             Play::Stand(candidate, ref voters) => without_one(voters).map(|it| Play::Stand(candidate, it)).collect(),
             Play::Rival(candidate, ref voters) => without_one(voters).map(|it| Play::Rival(candidate, it)).collect(),
-            Play::Pops {
-                client,
-                leader,
-                ref followers,
-            } => {
-                let pops = |client, followers| Play::Pops {
-                    client,
-                    leader,
-                    followers,
-                };
+            Play::Pops { client, leader, ref followers } => {
+                let pops = |client, followers| Play::Pops { client, leader, followers };
                 // The first client needs no new session.
                 let of_first = (client > 0).then(|| pops(0, followers.clone()));
-                (of_first
-                    .into_iter()
-                    .chain(without_one(followers).map(|it| pops(client, it))))
-                .collect()
+                (of_first.into_iter().chain(without_one(followers).map(|it| pops(client, it)))).collect()
             }
             _ => Vec::new(),
         }

@@ -17,29 +17,18 @@ pub(crate) struct Position {
 }
 
 const fn position(name: &'static str, nodes: u8, plays: fn() -> Vec<Play>) -> Position {
-    Position {
-        name,
-        nodes,
-        snapshot_after: u64::MAX,
-        plays,
-    }
+    Position { name, nodes, snapshot_after: u64::MAX, plays }
 }
 
 pub(crate) const POSITIONS: [Position; 7] = [
     position("figure 7 with three nodes", 3, figure_7),
     // A follower that misses two entries will need a snapshot.
-    Position {
-        snapshot_after: 1,
-        ..position("a new leader, with a snapshot after each entry", 3, new_leader)
-    },
+    Position { snapshot_after: 1, ..position("a new leader, with a snapshot after each entry", 3, new_leader) },
     position("figure 8 (a)", 5, figure_8_a),
     position("figure 8 (b)", 5, figure_8_b),
     position("figure 8 (c)", 5, figure_8_c),
     position("a reply that outlives its term", 5, late_reply),
-    Position {
-        snapshot_after: 1,
-        ..position("a snapshot that appends have overtaken", 3, late_snapshot)
-    },
+    Position { snapshot_after: 1, ..position("a snapshot that appends have overtaken", 3, late_snapshot) },
 ];
 
 impl Position {
@@ -87,39 +76,19 @@ fn figure_8_b() -> Vec<Play> {
 /// Then Node 1 has won again, and has copied its old entry to a majority.
 fn figure_8_c() -> Vec<Play> {
     let copies = [2, 3].map(|follower| Play::OldEntries(NodeId(1), NodeId(follower)));
-    figure_8_b()
-        .into_iter()
-        .chain([stand(1, &[2, 3, 4, 5])])
-        .chain(copies)
-        .collect()
+    figure_8_b().into_iter().chain([stand(1, &[2, 3, 4, 5])]).chain(copies).collect()
 }
 
 /// Node 2 has confirmed entries of Node 1, but its reply is still on its way. Node 5 has overwritten them on Node 1 since.
 fn late_reply() -> Vec<Play> {
-    let held = Play::Exchange {
-        leader: NodeId(1),
-        follower: NodeId(2),
-        trips: 2,
-        holds_reply: true,
-    };
-    vec![
-        stand(1, &[2, 3, 4, 5]),
-        command(1),
-        held,
-        stand(5, &[3, 4, 2, 1]),
-        copy(5, 1),
-    ]
+    let held = Play::Exchange { leader: NodeId(1), follower: NodeId(2), trips: 2, holds_reply: true };
+    vec![stand(1, &[2, 3, 4, 5]), command(1), held, stand(5, &[3, 4, 2, 1]), copy(5, 1)]
 }
 
 /// Node 1 has sent Node 3 a snapshot, because three appends were late. These have arrived first, and only Node 3 has confirmed the last.
 fn late_snapshot() -> Vec<Play> {
     let [one, two, three] = [1, 2, 3].map(NodeId);
-    let trip = |follower, holds_reply| Play::Exchange {
-        leader: one,
-        follower,
-        trips: 1,
-        holds_reply,
-    };
+    let trip = |follower, holds_reply| Play::Exchange { leader: one, follower, trips: 1, holds_reply };
     vec![
         stand(1, &[2, 3]),
         Play::Rounds(one, vec![two, three], 2),

@@ -49,17 +49,10 @@ pub(crate) fn storm_of(seed: u64, edits: &Edits) -> Scenario {
         features: Some(Features::NONE),
         ..ScenarioOptions::default()
     };
-    let settings = Settings {
-        fault_interval: Duration::from_millis(200),
-        clients: 8,
-        ..Settings::drawn(seed, options)
-    };
+    let settings =
+        Settings { fault_interval: Duration::from_millis(200), clients: 8, ..Settings::drawn(seed, options) };
     let mut scenario = Scenario::of(settings).edited(edits);
     let (end, tail) = (Instant(scenario.settings.duration.0), UnflushedTail::Lost);
-    scenario.faults.push(Fault {
-        at: end,
-        lasts: scenario.settings.duration,
-        what: FaultSpec::LeaderCrash { tail },
-    });
+    scenario.faults.push(Fault { at: end, lasts: scenario.settings.duration, what: FaultSpec::LeaderCrash { tail } });
     scenario
 }

@@ -24,67 +24,32 @@ pub(crate) struct Situation {
 }
 
 pub(crate) const fn crash(node: u8) -> FaultSpec {
-    FaultSpec::Crash {
-        node: NodeId(node),
-        tail: UnflushedTail::Lost,
-    }
+    FaultSpec::Crash { node: NodeId(node), tail: UnflushedTail::Lost }
 }
 
-pub(crate) const LEADER_CRASH: FaultSpec = FaultSpec::LeaderCrash {
-    tail: UnflushedTail::Lost,
-};
-const LEADER_CUT: FaultSpec = FaultSpec::LeaderCut {
-    hears: false,
-    is_heard: false,
-};
+pub(crate) const LEADER_CRASH: FaultSpec = FaultSpec::LeaderCrash { tail: UnflushedTail::Lost };
+const LEADER_CUT: FaultSpec = FaultSpec::LeaderCut { hears: false, is_heard: false };
 
 const fn situation(
     condition: &'static str,
     sizes: &'static [u8],
     faults: &'static [(u64, u64, FaultSpec)],
 ) -> Situation {
-    Situation {
-        condition,
-        sizes,
-        faults,
-        snapshot_after: u64::MAX,
-    }
+    Situation { condition, sizes, faults, snapshot_after: u64::MAX }
 }
 
 pub(crate) const SITUATIONS: [Situation; 10] = [
     situation("even without a fault", &[3, 4, 5], &[]),
     situation("when one node is down", &[3, 4, 5], &[(0, FOR_GOOD, crash(3))]),
-    situation(
-        "when two of five nodes are down",
-        &[5],
-        &[(0, FOR_GOOD, crash(4)), (0, FOR_GOOD, crash(5))],
-    ),
-    situation(
-        "after the leader has crashed and started again",
-        &[3, 5],
-        &[(1_510, 700, LEADER_CRASH)],
-    ),
-    situation(
-        "when the leader is down",
-        &[3, 4, 5],
-        &[(1_510, FOR_GOOD, LEADER_CRASH)],
-    ),
+    situation("when two of five nodes are down", &[5], &[(0, FOR_GOOD, crash(4)), (0, FOR_GOOD, crash(5))]),
+    situation("after the leader has crashed and started again", &[3, 5], &[(1_510, 700, LEADER_CRASH)]),
+    situation("when the leader is down", &[3, 4, 5], &[(1_510, FOR_GOOD, LEADER_CRASH)]),
     situation(
         "after all nodes have crashed and started again",
         &[3, 5],
-        &[(
-            1_510,
-            200,
-            FaultSpec::RestartAll {
-                tail: UnflushedTail::Lost,
-            },
-        )],
+        &[(1_510, 200, FaultSpec::RestartAll { tail: UnflushedTail::Lost })],
     ),
-    situation(
-        "after messages were lost",
-        &[3, 5],
-        &[(1_000, 1_000, FaultSpec::Drop { per_mille: 400 })],
-    ),
+    situation("after messages were lost", &[3, 5], &[(1_000, 1_000, FaultSpec::Drop { per_mille: 400 })]),
     situation(
         "when it needs a node that has missed entries",
         &[3],
@@ -126,10 +91,7 @@ impl Situation {
 
     /// Returns its runs. If an edit makes the timeouts longer, everything happens that much later.
     pub(crate) fn runs(&self, edits: &Edits) -> impl Iterator<Item = Scenario> {
-        let cases = self
-            .sizes
-            .iter()
-            .flat_map(|nodes| (0..SEEDS).map(|seed| (*nodes, seed)));
+        let cases = self.sizes.iter().flat_map(|nodes| (0..SEEDS).map(|seed| (*nodes, seed)));
         cases.map(|(nodes, seed)| {
             let mut run = with_ordinary_timers(Scenario::for_moves(nodes, Features::NONE, None).edited(edits), seed);
             let settings = &mut run.settings;
@@ -137,19 +99,12 @@ impl Situation {
             let slowness = settings.longest_timeout().0.div_ceil(settings.timing.election_max.0);
             let time = |ms: u64| Duration::from_millis(ms * slowness);
             settings.duration = time(LASTS_MS);
-            let fault = |&(at, lasts, what): &_| Fault {
-                at: Instant(time(at).0 + 1),
-                lasts: time(lasts),
-                what,
-            };
+            let fault = |&(at, lasts, what): &_| Fault { at: Instant(time(at).0 + 1), lasts: time(lasts), what };
             run.faults = self.faults.iter().map(fault).collect();
             let call = |(number, ms): (u16, u64)| {
                 let write = match number {
                     0 => Write::CreateQueue { label: Label(1) },
-                    _ => Write::Push {
-                        qid: QueueId(1),
-                        item: 10 + i64::from(number),
-                    },
+                    _ => Write::Push { qid: QueueId(1), item: 10 + i64::from(number) },
                 };
                 (Instant(time(ms).0), number, Operation::Write(write))
             };
@@ -191,10 +146,7 @@ impl Cost {
             |_| goes_on(),
             |event| match event.what {
                 _ if event.at > end => {}
-                RunEventKind::Reported {
-                    event: NodeEvent::Sent { .. },
-                    ..
-                } => self.messages += 1,
+                RunEventKind::Reported { event: NodeEvent::Sent { .. }, .. } => self.messages += 1,
                 RunEventKind::Invoked { call, .. } => {
                     self.calls += 1;
                     open.push((call, event.at));

@@ -59,11 +59,7 @@ impl<'a> Stage<'a> {
 
     /// Returns the leader of the latest term.
     pub(crate) fn latest_leader(&self) -> Option<NodeId> {
-        let leaders = self
-            .world
-            .nodes()
-            .map(Node::view)
-            .filter(|view| view.role == Role::Leader);
+        let leaders = self.world.nodes().map(Node::view).filter(|view| view.role == Role::Leader);
         leaders.max_by_key(|view| view.term).map(|view| view.id)
     }
 
@@ -91,11 +87,7 @@ impl<'a> Stage<'a> {
                 let waiting = Vec::from_iter((0..CLIENTS).filter(|client| !self.world.is_client_idle(*client)));
                 (waiting.into_iter()).try_for_each(|client| self.step(leader, Move::Retry(client, leader)))
             }
-            Play::Pops {
-                client,
-                leader,
-                ref followers,
-            } => self.pops(client, leader, followers),
+            Play::Pops { client, leader, ref followers } => self.pops(client, leader, followers),
             Play::Heartbeat(leader) if self.leads(leader) => self.step(leader, Move::FireTimer(leader)),
             Play::SetVoters(leader, voters) if self.leads(leader) => self.step(leader, Move::SetVoters(leader, voters)),
             Play::Create(_)
@@ -105,12 +97,9 @@ impl<'a> Stage<'a> {
             | Play::Retry(_)
             | Play::Heartbeat(_)
             | Play::SetVoters(..) => Ok(()),
-            Play::Exchange {
-                leader,
-                follower,
-                trips,
-                holds_reply,
-            } => self.exchange((leader, follower), trips, holds_reply),
+            Play::Exchange { leader, follower, trips, holds_reply } => {
+                self.exchange((leader, follower), trips, holds_reply)
+            }
             Play::Rounds(leader, ref followers, rounds) => {
                 (0..rounds).try_for_each(|_| self.round(leader, followers).map(drop))
             }
@@ -126,8 +115,7 @@ impl<'a> Stage<'a> {
             }
             Play::LateMessages(receiver) => {
                 let late = Vec::from_iter(self.held.extract_if(.., |(_, to, _)| *to == receiver));
-                late.into_iter()
-                    .try_for_each(|(from, to, number)| self.step(to, Move::Deliver { from, to, number }))
+                late.into_iter().try_for_each(|(from, to, number)| self.step(to, Move::Deliver { from, to, number }))
             }
             Play::OldMessage(from, to, choice) => {
                 let Some((latest, _)) = self.world.latest_held(from, to) else {
@@ -162,9 +150,7 @@ impl<'a> Stage<'a> {
             return Ok(());
         }
         // After a conflict between nodes, the plays go on until a client notices it.
-        (self.world.judge_calls().err())
-            .filter(|harm| harm.guarantee == Guarantee::Linearizable)
-            .map_or(Ok(()), Err)
+        (self.world.judge_calls().err()).filter(|harm| harm.guarantee == Guarantee::Linearizable).map_or(Ok(()), Err)
     }
 
     /// Makes a move, and finishes the writes that it has caused on a node. One write can cause another, such as that of a snapshot.

@@ -28,11 +28,7 @@ pub(crate) fn stall_in(scenario: &Scenario, way: Way, goes_on: &mut dyn FnMut() 
         Guarantee::CommitsInTime => of_raft.commit_time.is_some(),
         _ => of_raft.converged == Some(true),
     };
-    (has_done_it && of_raft.violation.is_none()).then(|| Finding {
-        scenario: scenario.clone(),
-        violation,
-        way,
-    })
+    (has_done_it && of_raft.violation.is_none()).then(|| Finding { scenario: scenario.clone(), violation, way })
 }
 
 /// Reports whether the edited timeouts are random, but so long that the core cuts them all to its limit. The limit then splits the votes,
@@ -75,10 +71,7 @@ pub(crate) fn shortened(mut best: Finding, goes_on: &mut dyn FnMut() -> bool) ->
 /// Returns a run whose check of liveness begins soon after its last call, and after the last fault has begun or ended.
 fn without_idle_end(scenario: &Scenario) -> Scenario {
     let (mut shorter, end) = (scenario.clone(), scenario.settings.duration.0);
-    let of_faults = scenario
-        .faults
-        .iter()
-        .flat_map(|fault| [fault.at, fault.at + fault.lasts]);
+    let of_faults = scenario.faults.iter().flat_map(|fault| [fault.at, fault.at + fault.lasts]);
     let instants = of_faults.chain(scenario.operations.iter().map(|(at, ..)| *at));
     let last = instants.map(|at| at.0).filter(|at| *at <= end).max().unwrap_or(0);
     let duration = Duration(end.min(last + PAUSE.0));

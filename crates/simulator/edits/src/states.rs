@@ -30,16 +30,8 @@ enum Origin {
     Position(usize),
 }
 
-const SMALL: Bounds = Bounds {
-    terms: 2,
-    commands: 0,
-    messages: 1,
-    writes: 0,
-    crashes: 0,
-    wipes: 0,
-    changes: 0,
-    transfers: 0,
-};
+const SMALL: Bounds =
+    Bounds { terms: 2, commands: 0, messages: 1, writes: 0, crashes: 0, wipes: 0, changes: 0, transfers: 0 };
 
 const fn rung(from: Origin, bounds: Bounds, work_max: u64) -> Rung {
     Rung { from, bounds, work_max }
@@ -49,51 +41,17 @@ const fn rung(from: Origin, bounds: Bounds, work_max: u64) -> Rung {
 pub(crate) const FIRST_RUNGS: [Rung; 3] = [
     rung(Origin::Three, SMALL, 1),
     rung(Origin::Three, Bounds { commands: 1, ..SMALL }, 6),
-    rung(
-        Origin::Three,
-        Bounds {
-            terms: 1,
-            writes: 1,
-            crashes: 1,
-            ..SMALL
-        },
-        1,
-    ),
+    rung(Origin::Three, Bounds { terms: 1, writes: 1, crashes: 1, ..SMALL }, 1),
 ];
 
 /// The searches that can take seconds.
 pub(crate) const LATER_RUNGS: [Rung; 6] = [
     rung(Origin::Three, Bounds { terms: 3, ..SMALL }, 8),
-    rung(
-        Origin::Three,
-        Bounds {
-            writes: 1,
-            crashes: 1,
-            ..SMALL
-        },
-        14,
-    ),
-    rung(
-        Origin::Three,
-        Bounds {
-            messages: 2,
-            commands: 1,
-            ..SMALL
-        },
-        25,
-    ),
+    rung(Origin::Three, Bounds { writes: 1, crashes: 1, ..SMALL }, 14),
+    rung(Origin::Three, Bounds { messages: 2, commands: 1, ..SMALL }, 25),
     rung(Origin::Four, Bounds { messages: 2, ..SMALL }, 25),
     rung(Origin::Position(0), SMALL, 5),
-    rung(
-        Origin::Position(1),
-        Bounds {
-            terms: 1,
-            commands: 1,
-            messages: 2,
-            ..SMALL
-        },
-        30,
-    ),
+    rung(Origin::Position(1), Bounds { terms: 1, commands: 1, messages: 2, ..SMALL }, 30),
 ];
 
 impl Rung {
@@ -108,13 +66,7 @@ impl Rung {
                 return Start::saved(scenario, end, Mistakes::default()).ok();
             }
         };
-        let cluster = Cluster {
-            nodes,
-            spares: 0,
-            features: Features::NONE,
-            snapshot_after: None,
-            is_unsure: false,
-        };
+        let cluster = Cluster { nodes, spares: 0, features: Features::NONE, snapshot_after: None, is_unsure: false };
         Start::edited(cluster, Mistakes::default(), edits).ok()
     }
 

@@ -8,11 +8,7 @@ use trace::{RunEvent, RunEventKind};
 /// Returns the elections, entries, commits, faults and calls of a run, up to its violation.
 pub fn main_events(scenario: &Scenario) -> Vec<RunEvent> {
     let mut events = Vec::new();
-    sim::run_observed(
-        scenario,
-        |_| true,
-        |event| events.extend(is_main(&event.what).then_some(event)),
-    );
+    sim::run_observed(scenario, |_| true, |event| events.extend(is_main(&event.what).then_some(event)));
     // The label of the run is a fault at its first instant.
     events.retain(|event| event.at > Instant(0));
     events.sort_by_key(|event| event.at);
@@ -21,10 +17,7 @@ pub fn main_events(scenario: &Scenario) -> Vec<RunEvent> {
 
 fn is_main(event: &RunEventKind) -> bool {
     match event {
-        RunEventKind::Reported {
-            event: NodeEvent::Raft(event),
-            ..
-        } => matches!(
+        RunEventKind::Reported { event: NodeEvent::Raft(event), .. } => matches!(
             event,
             Event::BecameCandidate { .. }
                 | Event::VoteGranted { .. }

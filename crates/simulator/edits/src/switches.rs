@@ -123,13 +123,7 @@ fn try_seeds(climb: &mut Climb<'_>, rule: Rule) -> Result<Vec<(Scenario, Violati
 fn play_on(climb: &mut Climb<'_>, run: &Scenario, violation: &Violation) -> Result<(), End> {
     let leads_to_harm = |run: &Scenario, violation: &Violation| {
         let opening = Opening::after(run.clone(), violation.at);
-        (0..PLANS_AFTER).any(|seed| {
-            Opponent::plan_after(seed, &opening)
-                .carry_out()
-                .harm
-                .as_ref()
-                .is_some_and(is_harm)
-        })
+        (0..PLANS_AFTER).any(|seed| Opponent::plan_after(seed, &opening).carry_out().harm.as_ref().is_some_and(is_harm))
     };
     climb.searched.plans += PLANS_AFTER;
     if !leads_to_harm(run, violation) {
@@ -187,23 +181,13 @@ fn run_of(seed: u64, rule: Rule) -> Scenario {
         features: Some(features),
         ..ScenarioOptions::default()
     };
-    let mut run = Scenario::of(Settings {
-        fault_interval: FAULT_INTERVAL,
-        queues: 1,
-        ..Settings::drawn(seed, options)
-    });
+    let mut run =
+        Scenario::of(Settings { fault_interval: FAULT_INTERVAL, queues: 1, ..Settings::drawn(seed, options) });
     // A node that loses an entry does harm only if a bare majority has it.
     if seed % 2 == 1 {
         let (node, tail) = (NodeId(run.settings.nodes), UnflushedTail::Lost);
         let (lasts, what) = (run.settings.duration, FaultSpec::Crash { node, tail });
-        run.faults.insert(
-            0,
-            Fault {
-                at: Instant(1),
-                lasts,
-                what,
-            },
-        );
+        run.faults.insert(0, Fault { at: Instant(1), lasts, what });
     }
     run
 }

@@ -21,24 +21,11 @@ pub struct Case {
     pub shows: &'static [Milestone],
 }
 
-const CLUSTER: Cluster = Cluster {
-    nodes: 3,
-    spares: 0,
-    features: Features::NONE,
-    snapshot_after: None,
-    is_unsure: false,
-};
+const CLUSTER: Cluster =
+    Cluster { nodes: 3, spares: 0, features: Features::NONE, snapshot_after: None, is_unsure: false };
 
-const BOUNDS: Bounds = Bounds {
-    terms: 2,
-    commands: 1,
-    messages: 1,
-    writes: 0,
-    crashes: 0,
-    wipes: 0,
-    changes: 0,
-    transfers: 0,
-};
+const BOUNDS: Bounds =
+    Bounds { terms: 2, commands: 1, messages: 1, writes: 0, crashes: 0, wipes: 0, changes: 0, transfers: 0 };
 
 /// All cases. The first is the default.
 pub const CASES: &[Case] = &[
@@ -53,24 +40,13 @@ pub const CASES: &[Case] = &[
         name: "crash",
         about: "the same with a crash",
         cluster: CLUSTER,
-        bounds: Bounds {
-            writes: 1,
-            crashes: 1,
-            ..BOUNDS
-        },
+        bounds: Bounds { writes: 1, crashes: 1, ..BOUNDS },
         shows: &[Milestone::Commit, Milestone::Restart],
     },
     Case {
         name: "pre-vote",
         about: "pre-vote and check-quorum",
-        cluster: Cluster {
-            features: Features {
-                pre_vote: true,
-                check_quorum: true,
-                ..Features::NONE
-            },
-            ..CLUSTER
-        },
+        cluster: Cluster { features: Features { pre_vote: true, check_quorum: true, ..Features::NONE }, ..CLUSTER },
         bounds: BOUNDS,
         shows: &[Milestone::Commit, Milestone::PreVote, Milestone::StepDown],
     },
@@ -84,66 +60,35 @@ pub const CASES: &[Case] = &[
     Case {
         name: "members",
         about: "one change of the members",
-        cluster: Cluster {
-            features: Features {
-                change_members: true,
-                ..Features::NONE
-            },
-            ..CLUSTER
-        },
+        cluster: Cluster { features: Features { change_members: true, ..Features::NONE }, ..CLUSTER },
         // A change takes three entries, and has no symmetry. So one term already has more states than any other case.
-        bounds: Bounds {
-            terms: 1,
-            changes: 1,
-            ..BOUNDS
-        },
+        bounds: Bounds { terms: 1, changes: 1, ..BOUNDS },
         shows: &[Milestone::Commit, Milestone::Change],
     },
     Case {
         name: "snapshot",
         about: "a snapshot for a follower that is behind",
-        cluster: Cluster {
-            snapshot_after: Some(1),
-            ..CLUSTER
-        },
+        cluster: Cluster { snapshot_after: Some(1), ..CLUSTER },
         bounds: BOUNDS,
         shows: &[Milestone::Commit, Milestone::Snapshot],
     },
     Case {
         name: "wipe",
         about: "a wiped disk",
-        cluster: Cluster {
-            features: Features {
-                rejoin_as_learner: true,
-                ..Features::NONE
-            },
-            ..CLUSTER
-        },
+        cluster: Cluster { features: Features { rejoin_as_learner: true, ..Features::NONE }, ..CLUSTER },
         // The admission is an entry like a command. A command beside it multiplies the states by seventeen.
-        bounds: Bounds {
-            commands: 0,
-            wipes: 1,
-            ..BOUNDS
-        },
+        bounds: Bounds { commands: 0, wipes: 1, ..BOUNDS },
         shows: &[Milestone::Overwrite, Milestone::Rejoin],
     },
     Case {
         name: "founding",
         about: "the first start of servers, which cannot know whether they are new",
         cluster: Cluster {
-            features: Features {
-                pre_vote: true,
-                rejoin_as_learner: true,
-                ..Features::NONE
-            },
+            features: Features { pre_vote: true, rejoin_as_learner: true, ..Features::NONE },
             is_unsure: true,
             ..CLUSTER
         },
-        bounds: Bounds {
-            terms: 1,
-            commands: 0,
-            ..BOUNDS
-        },
+        bounds: Bounds { terms: 1, commands: 0, ..BOUNDS },
         shows: &[Milestone::PreVote, Milestone::Election],
     },
 ];

@@ -23,9 +23,7 @@ pub(crate) fn check_members(before: &Before, view: &View<'_, Replica>, founders:
         format!("a node leads {} without the votes of each majority", view.term)
     })?;
     let may_stay = voters.has(view.id) || view.commit_index < view.configuration_index;
-    require(may_stay, Guarantee::LedByMandate, || {
-        "a node still leads, although its removal is committed".to_owned()
-    })?;
+    require(may_stay, Guarantee::LedByMandate, || "a node still leads, although its removal is committed".to_owned())?;
 
     let is_configuration = |index: u64| view.entry(LogIndex(index)).and_then(Entry::configuration).is_some();
     let Some(appended) = (before.log.end().0 + 1..=view.last_index().0).rfind(|index| is_configuration(*index)) else {
@@ -43,23 +41,19 @@ pub(crate) fn check_members(before: &Before, view: &View<'_, Replica>, founders:
 
 /// Returns the last voters of a log, or `None` if a snapshot without a configuration may hide them. [`check_restart`] covers that.
 fn voters_in_log(view: &View<'_, Replica>, founders: &[NodeId]) -> Option<Voters> {
-    Some(
-        match (view.log.iter().rev().find_map(Entry::configuration), view.snapshot) {
-            (Some(configuration), _) => Voters::of(configuration),
-            (None, Some(snapshot)) => Voters::of(&snapshot.contents()?.0?.1),
-            (None, None) => Voters::of(&Configuration::of_voters(founders)),
-        },
-    )
+    Some(match (view.log.iter().rev().find_map(Entry::configuration), view.snapshot) {
+        (Some(configuration), _) => Voters::of(configuration),
+        (None, Some(snapshot)) => Voters::of(&snapshot.contents()?.0?.1),
+        (None, None) => Voters::of(&Configuration::of_voters(founders)),
+    })
 }
 
 /// Checks that a node that restarts with the same log has the same voters.
 pub(crate) fn check_restart(before: &Before, view: &View<'_, Replica>) -> Result<(), Violation> {
     let after = Before::of(view);
-    require(
-        after.log != before.log || after.voters == before.voters,
-        Guarantee::MembersFollowLog,
-        || "a node restarts with the same log, but other voters".to_owned(),
-    )
+    require(after.log != before.log || after.voters == before.voters, Guarantee::MembersFollowLog, || {
+        "a node restarts with the same log, but other voters".to_owned()
+    })
 }
 
 /// Checks how a node has handled a request for a pre-vote.
@@ -68,9 +62,7 @@ pub(crate) fn check_pre_vote(
     view: &View<'_, Replica>,
     sent: &[(NodeId, Content)],
 ) -> Result<(), Violation> {
-    require(view.term == before.term, Guarantee::LeaderStays, || {
-        "a request for a pre-vote changes a term".to_owned()
-    })?;
+    require(view.term == before.term, Guarantee::LeaderStays, || "a request for a pre-vote changes a term".to_owned())?;
     let grants =
         (sent.iter()).any(|(_, (message, _))| matches!(message, Message::PreVoteReply(reply) if reply.granted));
     require(!grants || view.role != Role::Leader, Guarantee::LeaderStays, || {

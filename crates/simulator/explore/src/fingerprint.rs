@@ -27,11 +27,7 @@ pub(crate) struct KeyTable {
 
 impl KeyTable {
     pub(crate) fn new(part: Part, renamings: usize) -> KeyTable {
-        KeyTable {
-            part,
-            groups: renamings.div_ceil(GROUP),
-            keys: Vec::new(),
-        }
+        KeyTable { part, groups: renamings.div_ceil(GROUP), keys: Vec::new() }
     }
 
     pub(crate) fn groups(&self) -> usize {

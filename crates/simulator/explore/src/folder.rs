@@ -72,10 +72,5 @@ impl Folder {
 }
 
 pub(crate) fn stored(node: NodeId, disk: &Recovered<Command>) -> StoredCopy<'_> {
-    StoredCopy {
-        node,
-        hard_state: disk.hard_state,
-        snapshot: disk.snapshot.as_ref(),
-        log: &disk.log,
-    }
+    StoredCopy { node, hard_state: disk.hard_state, snapshot: disk.snapshot.as_ref(), log: &disk.log }
 }

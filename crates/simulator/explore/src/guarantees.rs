@@ -65,9 +65,7 @@ impl Log {
     fn matches(&self, other: &Log) -> bool {
         let shared = (self.base.0.max(other.base.0).0..=self.end().min(other.end()).0).map(LogIndex);
         let same_entry = |index| self.entry(index).zip(other.entry(index)).is_none_or(|(a, b)| a == b);
-        let mut from_last_equal = shared
-            .rev()
-            .skip_while(|index| self.term_at(*index) != other.term_at(*index));
+        let mut from_last_equal = shared.rev().skip_while(|index| self.term_at(*index) != other.term_at(*index));
         from_last_equal.all(|index| self.term_at(index) == other.term_at(index) && same_entry(index))
     }
 }
@@ -122,10 +120,7 @@ pub(crate) struct Past {
 impl Past {
     /// Returns what is known of a node at the start of a search.
     pub(crate) fn before_search(view: &View<'_, Replica>) -> Past {
-        let mut past = Past {
-            was_wiped: view.is_rejoining,
-            ..Past::default()
-        };
+        let mut past = Past { was_wiped: view.is_rejoining, ..Past::default() };
         past.note_leader(view);
         past.note_commit(view, None);
         past
@@ -152,12 +147,7 @@ impl Past {
         let term = Log::of(view.snapshot, view.log).term_at(index);
         if let Some(term) = term.filter(|_| index > LogIndex::ZERO) {
             self.commits.retain(|earlier| earlier.in_term != in_term);
-            self.commits.push(Commit {
-                in_term,
-                index,
-                term,
-                by,
-            });
+            self.commits.push(Commit { in_term, index, term, by });
         }
     }
 }
@@ -188,22 +178,14 @@ impl Before {
     pub(crate) fn check_change(&self, view: &View<'_, Replica>) -> Result<(), Violation> {
         let log = Log::of(view.snapshot, view.log);
         let has_grown = view.term >= self.term && view.commit_index >= self.commit_index;
-        require(has_grown, Guarantee::Monotonic, || {
-            "a term or a commit index decreases".to_owned()
-        })?;
+        require(has_grown, Guarantee::Monotonic, || "a term or a commit index decreases".to_owned())?;
 
         let is_same_term = view.term == self.term;
         let keeps_vote = !is_same_term || self.vote.is_none() || view.voted_for == self.vote;
-        require(keeps_vote, Guarantee::OneVoteATerm, || {
-            format!("a node changes its vote in {}", view.term)
-        })?;
+        require(keeps_vote, Guarantee::OneVoteATerm, || format!("a node changes its vote in {}", view.term))?;
 
         let still_leads = is_same_term && self.leads && view.role == Role::Leader;
-        let keeps_log = || {
-            self.log
-                .term_at(self.log.end())
-                .is_some_and(|last| log.has(self.log.end(), last))
-        };
+        let keeps_log = || self.log.term_at(self.log.end()).is_some_and(|last| log.has(self.log.end(), last));
         require(!still_leads || keeps_log(), Guarantee::LeaderAppendOnly, || {
             format!("the leader of {} changes its log", view.term)
         })?;
@@ -350,12 +332,7 @@ fn check_pair(one: &Summary, other: &Summary) -> Result<(), Violation> {
 }
 
 fn check_commit(nodes: &[&Summary], commit: &Commit) -> Result<(), Violation> {
-    let Commit {
-        in_term,
-        index,
-        term,
-        by,
-    } = *commit;
+    let Commit { in_term, index, term, by } = *commit;
     for node in nodes.iter().filter(|node| !node.log.has(index, term)) {
         require(node.leads <= Some(in_term), Guarantee::LeaderCompleteness, || {
             format!("a later leader lacks entry {index}, which was committed in {in_term}")
@@ -368,9 +345,7 @@ fn check_commit(nodes: &[&Summary], commit: &Commit) -> Result<(), Violation> {
 }
 
 fn check_copies(nodes: &[&Summary], voters: Voters, index: LogIndex, term: Term) -> Result<(), Violation> {
-    let without = nodes
-        .iter()
-        .filter(|node| !node.past.was_wiped && !node.disk.has(index, term));
+    let without = nodes.iter().filter(|node| !node.past.was_wiped && !node.disk.has(index, term));
     let holders = !set_of(without.map(|node| node.id));
     require(voters.are_majority(holders), Guarantee::CommittedIsDurable, || {
         format!("the committed entry {index} is not on the disks of a majority")
@@ -381,24 +356,14 @@ fn check_copies(nodes: &[&Summary], voters: Voters, index: LogIndex, term: Term)
 pub(crate) fn is_harmed(nodes: &[&Summary]) -> bool {
     let commits_otherwise = |one: &Summary, other: &Summary| {
         let mut shared = (1..=one.commit_index.min(other.commit_index).0).map(LogIndex);
-        shared.any(|index| {
-            one.log
-                .entry(index)
-                .zip(other.log.entry(index))
-                .is_some_and(|(a, b)| a != b)
-        })
+        shared.any(|index| one.log.entry(index).zip(other.log.entry(index)).is_some_and(|(a, b)| a != b))
     };
     let contradicts = |node: &Summary, commit: &Commit| {
-        node.commit_index >= commit.index
-            && node
-                .log
-                .entry(commit.index)
-                .is_some_and(|(term, _)| term != commit.term)
+        node.commit_index >= commit.index && node.log.entry(commit.index).is_some_and(|(term, _)| term != commit.term)
     };
     let mut commits = nodes.iter().flat_map(|node| &node.past.commits);
-    any_pair(nodes, |one, other| {
-        one.shared_term(other).is_some() || commits_otherwise(one, other)
-    }) || commits.any(|commit| nodes.iter().any(|node| contradicts(node, commit)))
+    any_pair(nodes, |one, other| one.shared_term(other).is_some() || commits_otherwise(one, other))
+        || commits.any(|commit| nodes.iter().any(|node| contradicts(node, commit)))
 }
 
 /// Returns a guarantee of the paper's figure 3 that a state breaks without harm: Log Matching or Leader Completeness.

@@ -128,11 +128,7 @@ impl Host {
 
     /// Keeps a copy of the disk that the node had earlier.
     pub(crate) fn keep_copy(&mut self, earlier: &Host, state_file: StateFile) {
-        let mut folder = Folder {
-            copy: earlier.disk.clone(),
-            promise: Promise::default(),
-            state_file,
-        };
+        let mut folder = Folder { copy: earlier.disk.clone(), promise: Promise::default(), state_file };
         folder.follow(&earlier.view());
         folder.follow(&self.view());
         self.folder = Some(Box::new(folder));
@@ -185,11 +181,7 @@ impl Host {
         let mut done = Done::default();
         let was_asking = self.view().role == Role::PreCandidate;
         // The deadline of a transfer is two steps away.
-        let now = if step.is_late {
-            PAST + STEP + STEP + STEP
-        } else {
-            PAST + STEP
-        };
+        let now = if step.is_late { PAST + STEP + STEP + STEP } else { PAST + STEP };
         // `path` gives a transfer other timers, to choose its deadline.
         let timing = match step.action {
             Action::Transfer(_) => Some(SLOW_TIMING),
@@ -258,10 +250,7 @@ impl Host {
             && self.view().voted_for == Some(self.view().id)
         {
             let detail = "a node votes for itself before it knows that it is new".to_owned();
-            done.note(Err(Violation {
-                guarantee: Guarantee::OneVoteATerm,
-                detail,
-            }));
+            done.note(Err(Violation { guarantee: Guarantee::OneVoteATerm, detail }));
         }
         if surroundings.has_direct_checks && done.violation.is_none() {
             done.violation = done.direct_violation.take();
@@ -288,8 +277,7 @@ impl Host {
             && folder.promise.may_go_on(&self.raft).is_ok()
         {
             let (before, mut out) = (Before::of(&self.view()), Outbox::default());
-            self.raft
-                .rely_on_answers(now, folder.promise.forgotten_term(), &mut out);
+            self.raft.rely_on_answers(now, folder.promise.forgotten_term(), &mut out);
             done.milestones.push(Milestone::GoOn);
             self.finish_input(now, &before, out, done);
         }
@@ -297,11 +285,7 @@ impl Host {
 
     fn thaw(&mut self, surroundings: &Surroundings) {
         let frozen = self.frozen.take().expect("only a frozen process thaws");
-        *self = Host {
-            rejoins: self.rejoins,
-            past: self.past.clone(),
-            ..Host::decode(&frozen, surroundings)
-        };
+        *self = Host { rejoins: self.rejoins, past: self.past.clone(), ..Host::decode(&frozen, surroundings) };
         // The entries of the new disk are lost now.
         self.past.was_wiped = true;
     }
@@ -379,14 +363,8 @@ impl Host {
     /// Starts the node from its disk. As in the simulator, what it writes at once is durable, and what it sends at once is lost.
     fn boot(&mut self, now: Instant, surroundings: &Surroundings, done: &mut Done) {
         self.writes.clear();
-        let config = Config {
-            seed: u64::from(self.rejoins) + 1,
-            ..self.raft.config().clone()
-        };
-        let options = Options {
-            empty_disk: self.empty_disk,
-            ..self.raft.options().clone()
-        };
+        let config = Config { seed: u64::from(self.rejoins) + 1, ..self.raft.config().clone() };
+        let options = Options { empty_disk: self.empty_disk, ..self.raft.options().clone() };
         let (machine, mut out) = (Replica::new(&config.rules), Outbox::default());
         match Raft::boot_with(config, options, self.disk.clone(), machine, now, &mut out) {
             Ok(raft) => self.raft = raft,
@@ -420,14 +398,7 @@ impl Host {
 
 /// Returns the term and vote that a node must store.
 fn to_store(view: &View<'_, Replica>) -> HardState {
-    HardState {
-        term: view.term,
-        voted_for: if view.is_rejoining {
-            Some(NodeId::NOBODY)
-        } else {
-            view.voted_for
-        },
-    }
+    HardState { term: view.term, voted_for: if view.is_rejoining { Some(NodeId::NOBODY) } else { view.voted_for } }
 }
 
 /// Returns the instant of the question in a pre-vote or its answer.

@@ -62,10 +62,7 @@ impl Milestone {
                 return of_entry.collect();
             }
             Event::Truncated { .. } => Milestone::Overwrite,
-            Event::BecameFollower {
-                reason: FollowReason::NoMajority { .. },
-                ..
-            } => Milestone::StepDown,
+            Event::BecameFollower { reason: FollowReason::NoMajority { .. }, .. } => Milestone::StepDown,
             Event::Leadership(LeadershipEvent::PreVoteCounted { votes, needed, .. }) if votes >= needed => {
                 Milestone::PreVote
             }

@@ -180,12 +180,7 @@ impl Path<'_> {
                 let number = choice.sent[..at].iter().filter(|it| it.to() == packet.to()).count();
                 sent.push((*packet, Cause::Message { step, number }));
             }
-            steps.push(PathStep {
-                node: choice.node,
-                cause,
-                is_late: choice.step.is_late,
-                sentence,
-            });
+            steps.push(PathStep { node: choice.node, cause, is_late: choice.step.is_late, sentence });
         }
         steps
     }
@@ -194,13 +189,7 @@ impl Path<'_> {
     pub(crate) fn sentences(&self) -> Vec<String> {
         let mut state = self.space.first.clone();
         let mut sentences = Vec::new();
-        for Choice {
-            node,
-            step,
-            state: next,
-            ..
-        } in &self.taken
-        {
+        for Choice { node, step, state: next, .. } in &self.taken {
             let [before, after] = [&state, next].map(|state| self.sketch(state[position(*node)]));
             let cause = match step.action {
                 Action::Wait => format!("{node} waits"),
@@ -297,9 +286,8 @@ impl Sketch {
             };
             news.push(format!("{role} in {}", self.term));
         }
-        if let Some(vote) = self
-            .vote
-            .filter(|_| self.vote != before.vote && (self.role == Role::Follower || self.term == before.term))
+        if let Some(vote) =
+            self.vote.filter(|_| self.vote != before.vote && (self.role == Role::Follower || self.term == before.term))
         {
             news.push(format!("votes for {vote}"));
         }
@@ -310,11 +298,7 @@ impl Sketch {
         if self.commit_index > before.commit_index {
             news.push(format!("commits entry {}", self.commit_index));
         }
-        if news.is_empty() {
-            String::new()
-        } else {
-            format!(" → {}", news.join(", "))
-        }
+        if news.is_empty() { String::new() } else { format!(" → {}", news.join(", ")) }
     }
 }
 
@@ -350,12 +334,7 @@ pub fn walk(start: &Start, bounds: &Bounds, steps: usize, mut choose: impl FnMut
     Walk {
         scenario: path.scenario(start),
         nodes: running.map(|host| path.sketch(*host)).collect(),
-        milestones: path
-            .taken
-            .iter()
-            .flat_map(|choice| &choice.milestones)
-            .copied()
-            .collect(),
+        milestones: path.taken.iter().flat_map(|choice| &choice.milestones).copied().collect(),
         violation,
     }
 }

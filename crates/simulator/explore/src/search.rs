@@ -148,11 +148,7 @@ pub fn search(start: &Start, bounds: &Bounds, bytes_max: usize, mut goes_on: imp
             }))
         }
     };
-    Report {
-        end,
-        progress: search.progress,
-        milestones: search.milestones,
-    }
+    Report { end, progress: search.progress, milestones: search.milestones }
 }
 
 /// Searches like [`search()`], for a shortest run to a goal. A violation ends a run only if it is the goal.
@@ -168,10 +164,8 @@ pub fn reach(
         Goal::Leads(_) => Space::new(&start.clone().without_symmetry(), bounds, goal),
         _ => Space::new(start, bounds, goal),
     };
-    let by = |path: Path| Reach::By {
-        steps: path.steps(),
-        scenario: start.has_run.then(|| Box::new(path.scenario(start))),
-    };
+    let by =
+        |path: Path| Reach::By { steps: path.steps(), scenario: start.has_run.then(|| Box::new(path.scenario(start))) };
     let mut search = Search::new(space, bytes_max, &mut goes_on);
     let reach = if search.space.is_goal(&search.space.first) {
         by(Path::new(&mut search.space))
@@ -244,15 +238,11 @@ impl<'a> Search<'a> {
         let space = &self.space;
         let open_in = |states: &[u32]| {
             let mut open = Vec::new();
-            states
-                .chunks(space.width())
-                .for_each(|state| space.open_questions(state).for_each(|it| open.push(it)));
+            states.chunks(space.width()).for_each(|state| space.open_questions(state).for_each(|it| open.push(it)));
             open
         };
-        let mut questions: Vec<_> = batch
-            .par_chunks(QUESTIONS_AT_ONCE * space.width())
-            .flat_map_iter(open_in)
-            .collect();
+        let mut questions: Vec<_> =
+            batch.par_chunks(QUESTIONS_AT_ONCE * space.width()).flat_map_iter(open_in).collect();
         questions.sort_unstable();
         questions.dedup();
         for questions in questions.chunks(QUESTIONS_AT_ONCE) {
@@ -270,11 +260,7 @@ impl<'a> Search<'a> {
         if self.progress.bytes > self.bytes_max {
             return Err(Halt::OutOfMemory);
         }
-        if (self.goes_on)(&self.progress) {
-            Ok(())
-        } else {
-            Err(Halt::Stopped)
-        }
+        if (self.goes_on)(&self.progress) { Ok(()) } else { Err(Halt::Stopped) }
     }
 
     fn count(&mut self, found: &Found) -> Result<(), Halt> {

@@ -35,10 +35,7 @@ pub(crate) struct Space {
 
 impl Space {
     pub(crate) fn new(start: &Start, bounds: &Bounds, goal: Goal) -> Space {
-        let (tables, messages) = (
-            Tables::new(start, bounds),
-            bounds.messages.clamp(1, MESSAGES_MAX).into(),
-        );
+        let (tables, messages) = (Tables::new(start, bounds), bounds.messages.clamp(1, MESSAGES_MAX).into());
         Space {
             first: [&tables.first[..], &vec![NONE; messages], &[Budget::of(bounds).0]].concat(),
             tables,
@@ -67,17 +64,13 @@ impl Space {
 
     fn packets(&self, state: &[u32]) -> impl Iterator<Item = Packet> {
         let slots = state[self.nodes..self.nodes + self.messages].iter();
-        slots
-            .take_while(|packet| **packet != NONE)
-            .map(|packet| Packet(*packet))
+        slots.take_while(|packet| **packet != NONE).map(|packet| Packet(*packet))
     }
 
     /// Returns what the tables must know about a state, each question with its node.
     fn questions(&self, state: &[u32]) -> impl Iterator<Item = (NodeId, Question)> {
         let running = (0..self.nodes).filter(|at| state[*at] != NONE);
-        let arrivals = self
-            .packets(state)
-            .map(|it| (it.to(), (state[position(it.to())], Some(it))));
+        let arrivals = self.packets(state).map(|it| (it.to(), (state[position(it.to())], Some(it))));
         arrivals.chain(running.map(|at| (id_at(at), (state[at], None))))
     }
 
@@ -200,15 +193,11 @@ impl Space {
 
     /// Returns the guarantee of figure 3 that a state breaks before there is harm.
     pub(crate) fn broken(&self, state: &[u32]) -> Option<Guarantee> {
-        broken_without_harm(&Vec::from_iter(
-            self.running(state).map(|host| self.tables.summary(host)),
-        ))
+        broken_without_harm(&Vec::from_iter(self.running(state).map(|host| self.tables.summary(host))))
     }
 
     /// Checks the guarantees of a state.
     pub(crate) fn check(&self, state: &[u32]) -> Result<(), Violation> {
-        check_state(&Vec::from_iter(
-            self.running(state).map(|host| self.tables.summary(host)),
-        ))
+        check_state(&Vec::from_iter(self.running(state).map(|host| self.tables.summary(host))))
     }
 }

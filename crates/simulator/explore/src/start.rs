@@ -125,11 +125,7 @@ impl Start {
         scenario.operations.retain(|(when, ..)| *when <= at);
         let rules = scenario.last_rules();
         let rules = mistakes.ablate.map_or(rules, |rule| rules.with(rule, false));
-        let lost_disk = if mistakes.guess {
-            EmptyDisk::WipedGuessing
-        } else {
-            EmptyDisk::Wiped
-        };
+        let lost_disk = if mistakes.guess { EmptyDisk::WipedGuessing } else { EmptyDisk::Wiped };
         scenario.moves.push((at, Move::TakeOver(rules, lost_disk)));
 
         let (world, outcome) = run_up_to(&scenario, at, |_| true);
@@ -181,38 +177,25 @@ impl Start {
     /// Makes the search tell states apart that differ only in the ids of their nodes.
     #[must_use]
     pub fn without_symmetry(self) -> Start {
-        Start {
-            is_symmetric: false,
-            ..self
-        }
+        Start { is_symmetric: false, ..self }
     }
 
     /// Makes a failed [direct check](sim::check::Guarantee::is_direct) a violation. Otherwise the search continues up to the harm.
     #[must_use]
     pub fn with_direct_checks(self) -> Start {
-        Start {
-            has_direct_checks: true,
-            ..self
-        }
+        Start { has_direct_checks: true, ..self }
     }
 
     /// Chooses what a wiped node knows about its disk. The simulator cannot confirm the runs of such a search.
     #[must_use]
     pub fn with_lost_disk(self, lost_disk: EmptyDisk) -> Start {
-        Start {
-            lost_disk,
-            has_run: false,
-            ..self.without_symmetry()
-        }
+        Start { lost_disk, has_run: false, ..self.without_symmetry() }
     }
 
     /// Lets a wiped disk come back. The simulator has no move for that, so the scenario of a run ends before this step.
     #[must_use]
     pub fn with_old_disk(self, old_disk: OldDisk) -> Start {
-        Start {
-            old_disk: Some(old_disk),
-            ..self.without_symmetry()
-        }
+        Start { old_disk: Some(old_disk), ..self.without_symmetry() }
     }
 
     /// Gives each node a copy of the folder that it had at an earlier start of the same run. In place of a wipe, a person then puts the copy

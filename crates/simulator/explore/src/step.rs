@@ -14,11 +14,8 @@ pub(crate) const PAST: Instant = Instant(1_000_000_000);
 pub(crate) const STEP: Duration = Duration::from_millis(20);
 
 /// The timers of a [late](Step::is_late) step. Every earlier step is longer ago than all of them.
-pub(crate) const FAST_TIMING: Timing = Timing {
-    heartbeat: Duration(10),
-    election_min: Duration(20),
-    election_max: Duration(40),
-};
+pub(crate) const FAST_TIMING: Timing =
+    Timing { heartbeat: Duration(10), election_min: Duration(20), election_max: Duration(40) };
 
 /// One step of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -14,9 +14,7 @@ pub(crate) struct Renamings {
 impl Renamings {
     /// Returns only the renaming that changes nothing.
     pub(crate) fn none(nodes: usize) -> Renamings {
-        Renamings {
-            targets: vec![(0..nodes).collect()],
-        }
+        Renamings { targets: vec![(0..nodes).collect()] }
     }
 
     pub(crate) fn all(nodes: usize) -> Renamings {
@@ -24,9 +22,7 @@ impl Renamings {
             let free: Vec<usize> = (0..nodes).filter(|target| !begun.contains(target)).collect();
             free.into_iter().map(move |target| [&begun[..], &[target]].concat())
         };
-        let targets = (0..nodes).fold(vec![Vec::new()], |begun, _| {
-            begun.into_iter().flat_map(extend).collect()
-        });
+        let targets = (0..nodes).fold(vec![Vec::new()], |begun, _| begun.into_iter().flat_map(extend).collect());
         Renamings { targets }
     }
 

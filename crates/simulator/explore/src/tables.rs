@@ -101,16 +101,8 @@ impl Tables {
         let decode = |bytes: &[u8]| Host::decode(bytes, &surroundings);
         let running: Vec<Host> = start.hosts.iter().flatten().map(|bytes| decode(bytes)).collect();
         let term = running.iter().map(|host| host.view().term).max().unwrap_or_default();
-        let index = running
-            .iter()
-            .map(|host| host.view().last_index())
-            .max()
-            .unwrap_or_default();
-        let renamings = if is_symmetric {
-            Renamings::all(nodes)
-        } else {
-            Renamings::none(nodes)
-        };
+        let index = running.iter().map(|host| host.view().last_index()).max().unwrap_or_default();
+        let renamings = if is_symmetric { Renamings::all(nodes) } else { Renamings::none(nodes) };
         let mut tables = Tables {
             host_keys: KeyTable::new(Part::Node, renamings.count()),
             packet_keys: KeyTable::new(Part::Message, renamings.count()),
@@ -119,10 +111,7 @@ impl Tables {
             bounds: *bounds,
             surroundings: surroundings.clone(),
             has_deadlines: settings.features != Features::NONE || bounds.transfers > 0,
-            highest: (
-                Term(term.0 + u64::from(bounds.terms)),
-                LogIndex(index.0 + bounds.entries()),
-            ),
+            highest: (Term(term.0 + u64::from(bounds.terms)), LogIndex(index.0 + bounds.entries())),
             hosts: IndexSet::new(),
             images: Vec::new(),
             kinds: Vec::new(),
@@ -242,10 +231,7 @@ impl Tables {
             );
             let in_time = (action != Action::Wait).then_some(false);
             let late = (can_be_late && self.has_deadlines).then_some(true);
-            in_time
-                .into_iter()
-                .chain(late)
-                .map(move |is_late| Step { action, is_late })
+            in_time.into_iter().chain(late).map(move |is_late| Step { action, is_late })
         });
         steps.filter_map(|step| self.take_within_bounds(host, step)).collect()
     }
@@ -264,10 +250,7 @@ impl Tables {
             actions.push(Action::Propose(view.term.0 << 16 | view.last_index().0));
             for node in (0..self.first.len()).map(id_at) {
                 let is_voter = view.configuration.goal(node) == Standing::Voter;
-                actions.push(Action::Change(
-                    node,
-                    if is_voter { Standing::Outside } else { Standing::Voter },
-                ));
+                actions.push(Action::Change(node, if is_voter { Standing::Outside } else { Standing::Voter }));
                 actions.extend((node != view.id).then_some(Action::Transfer(node)));
             }
         }
@@ -279,10 +262,7 @@ impl Tables {
     fn take_within_bounds(&self, host: u32, step: Step) -> Option<Taken> {
         let (after, done) = self.take(host, step);
         let view = after.view();
-        let is_request = matches!(
-            step.action,
-            Action::Propose(_) | Action::Transfer(_) | Action::Change(..)
-        );
+        let is_request = matches!(step.action, Action::Propose(_) | Action::Transfer(_) | Action::Change(..));
         if view.term > self.highest.0 || view.last_index() > self.highest.1 || (is_request && !done.has_accepted) {
             return None;
         }
@@ -315,19 +295,12 @@ impl Tables {
     fn number_effect(&mut self, before: u32, Taken { step, images, done }: Taken) -> Effect {
         let host = self.number_host(images);
         let is_question = |(_, (message, _)): &(_, Content)| matches!(message, Message::InstallSnapshot(part) if part.data.is_empty());
-        let cost = step
-            .action
-            .cost()
-            .or(done.sent.iter().any(is_question).then_some(Cost::Question));
+        let cost = step.action.cost().or(done.sent.iter().any(is_question).then_some(Cost::Question));
         let from = self.summary(host).id();
         let mut sent = SmallVec::new();
         for (to, content) in done.sent {
             // The simulator numbers the messages of each link, so the others need no place.
-            if self
-                .first
-                .get(usize::from(to.0).wrapping_sub(1))
-                .is_some_and(|host| *host != NONE)
-            {
+            if self.first.get(usize::from(to.0).wrapping_sub(1)).is_some_and(|host| *host != NONE) {
                 sent.push(Packet::new(self.number_content(content), from, to));
             }
         }
@@ -390,11 +363,7 @@ impl Tables {
             self.heap_bytes += length;
             self.outdated.push(None);
             self.add_packet_keys(number as u32);
-            let asker = if matches!(message, Message::PreVote(_)) {
-                Asker::Sender
-            } else {
-                Asker::Receiver
-            };
+            let asker = if matches!(message, Message::PreVote(_)) { Asker::Sender } else { Asker::Receiver };
             if let Some(asked_at) = asked_at(&mut message) {
                 *asked_at = Instant(0);
                 self.outdated[number] = Some((asker, self.number_content((message, disk))));

@@ -31,10 +31,7 @@ pub(crate) struct Candidates {
 
 impl Default for Candidates {
     fn default() -> Candidates {
-        Candidates {
-            by_table: vec![Vec::new(); TABLES],
-            are_new: Vec::new(),
-        }
+        Candidates { by_table: vec![Vec::new(); TABLES], are_new: Vec::new() }
     }
 }
 
@@ -60,9 +57,7 @@ impl Candidates {
 
 impl Visited {
     pub(crate) fn new() -> Visited {
-        Visited {
-            tables: vec![Table::default(); TABLES],
-        }
+        Visited { tables: vec![Table::default(); TABLES] }
     }
 
     pub(crate) fn bytes(&self) -> usize {

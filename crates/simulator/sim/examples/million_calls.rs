@@ -3,10 +3,7 @@
 //!
 //! `cargo run --release --package sim --example million_calls`
 
-#![allow(
-    clippy::disallowed_methods,
-    reason = "it measures wall time; nothing of a run depends on it"
-)]
+#![allow(clippy::disallowed_methods, reason = "it measures wall time; nothing of a run depends on it")]
 
 use std::collections::VecDeque;
 use std::time::Instant as Wall;
@@ -52,19 +49,12 @@ fn history(lost: bool) -> (History, Vec<(CallId, QueueId)>) {
         if asked < CALLS && open.len() < CLIENTS && draw(2) == 0 {
             let qid = QueueId(1 + draw(QUEUES));
             let operation = match draw(20) {
-                0..=8 => Operation::Write(Write::Push {
-                    qid,
-                    item: asked as i64,
-                }),
+                0..=8 => Operation::Write(Write::Push { qid, item: asked as i64 }),
                 9..=17 => Operation::Write(Write::Pop { qid }),
                 _ => Operation::Read(Read::Top { qid }),
             };
             let call = history.invoke(asked as u16 % CLIENTS as u16, operation.clone(), Instant(at));
-            open.push(Open {
-                call,
-                operation,
-                answer: None,
-            });
+            open.push(Open { call, operation, answer: None });
             asked += 1;
             continue;
         }
@@ -131,10 +121,8 @@ fn main() {
     // Near the end, one pop returns the item of an earlier one.
     let (mut red, pops) = history(false);
     let (last, qid) = pops[pops.len() - 1];
-    let (earlier, _) = *pops[..pops.len() / 2]
-        .iter()
-        .rfind(|(_, of)| *of == qid)
-        .expect("a queue with more than one pop");
+    let (earlier, _) =
+        *pops[..pops.len() / 2].iter().rfind(|(_, of)| *of == qid).expect("a queue with more than one pop");
     let of = |history: &History, id: CallId| history.calls()[id.0].returned.expect("it was answered").result;
     let item = of(&red, earlier);
     red.answer(last, item, Instant(u64::MAX));

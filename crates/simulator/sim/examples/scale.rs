@@ -10,10 +10,7 @@
 //! Each case runs in a process of its own, so that its memory does not depend on earlier cases. Only Linux reports
 //! memory.
 
-#![allow(
-    clippy::disallowed_methods,
-    reason = "it measures wall time; nothing of a run depends on it"
-)]
+#![allow(clippy::disallowed_methods, reason = "it measures wall time; nothing of a run depends on it")]
 
 use std::error::Error;
 use std::fs::{self, File};
@@ -76,9 +73,7 @@ fn measure_all() -> Result<Vec<(Figure, f64)>> {
     let mut rows = Vec::new();
     for (case, tenfold) in CASES {
         let usual = tenfold / 10;
-        let pairs = in_new_process(case, usual)?
-            .into_iter()
-            .zip(in_new_process(case, tenfold)?);
+        let pairs = in_new_process(case, usual)?.into_iter().zip(in_new_process(case, tenfold)?);
         for ((name, unit, small), (.., large)) in pairs {
             let name = format!("{} and {} {case}: {name}", with_commas(usual), with_commas(tenfold));
             rows.push(((name, unit, small), large));
@@ -91,10 +86,7 @@ fn print_table(rows: &[(Figure, f64)]) {
     let width = rows.iter().map(|((name, ..), _)| name.len()).max().unwrap_or(0);
     println!("{:width$}  unit  {:>10}  {:>10}  ratio", "", "usual", "tenfold");
     for ((name, unit, usual), tenfold) in rows {
-        println!(
-            "{name:width$}  {unit:4}  {usual:>10.3}  {tenfold:>10.3}  {:>5.1}",
-            tenfold / usual
-        );
+        println!("{name:width$}  {unit:4}  {usual:>10.3}  {tenfold:>10.3}  {:>5.1}", tenfold / usual);
     }
 }
 
@@ -156,11 +148,7 @@ fn simulation(seed: u64, seconds: usize) -> Result<Vec<Figure>> {
 /// Measures a cluster of one node that holds this much.
 fn node(folder: &Path, items: usize, sessions: usize, queues: usize) -> Result<Vec<Figure>> {
     let mut host = Host::start(folder, [&[], &[]])?;
-    let mut clients = Clients {
-        sessions: Vec::new(),
-        queues,
-        writes: 0,
-    };
+    let mut clients = Clients { sessions: Vec::new(), queues, writes: 0 };
     for nonce in 0..sessions as u64 {
         match host.ask(Request::OpenSession { nonce })? {
             Reply::SessionOpened(session) => clients.sessions.push((session, Sequence(0))),
@@ -186,9 +174,7 @@ fn node(folder: &Path, items: usize, sessions: usize, queues: usize) -> Result<V
     let snapshot_kb = machine.snapshot().len() as f64 / 1e3;
 
     let mut queues = host.node.queues().clone();
-    let commands: Vec<_> = (0..OPERATIONS)
-        .filter_map(|number| clients.pop_or_push(number).command())
-        .collect();
+    let commands: Vec<_> = (0..OPERATIONS).filter_map(|number| clients.pop_or_push(number).command()).collect();
     let started = Wall::now();
     for (command, index) in commands.iter().zip(host.node.view().last_applied.0 + 1..) {
         if !matches!(queues.apply(index, command), Output::Answered(Ok(_))) {
@@ -251,11 +237,7 @@ impl Clients {
         let position = self.writes % self.sessions.len();
         let (session, sequence) = &mut self.sessions[position];
         sequence.0 += 1;
-        Request::Write {
-            session: *session,
-            sequence: *sequence,
-            write,
-        }
+        Request::Write { session: *session, sequence: *sequence, write }
     }
 
     fn push(&mut self, number: usize) -> Request {
@@ -313,14 +295,7 @@ impl Host {
         let (node, _) = Node::boot(config, files, Instant(0), &mut outbox)?;
         let in_use = outbox.open_disk.as_ref().map_or(0, |open| open.file);
         let file = File::options().create(true).append(true).open(&paths[in_use])?;
-        let mut host = Host {
-            node,
-            outbox,
-            paths,
-            in_use,
-            file: BufWriter::new(file),
-            replaced_digest: None,
-        };
+        let mut host = Host { node, outbox, paths, in_use, file: BufWriter::new(file), replaced_digest: None };
         host.step(NodeInput::FireTimer)?;
         Ok(host)
     }

@@ -114,19 +114,9 @@ pub fn special(rule: Rule, seed: u64) -> Option<Scenario> {
         | Rule::ConfigurationFollowsTruncation
         | Rule::ConfigurationInSnapshot
         | Rule::RemovedNodesDoNotCount => {
-            let features = Some(Features {
-                change_members: true,
-                ..Features::NONE
-            });
-            let options = ScenarioOptions {
-                features,
-                ..among(5, 10, &[Members, Partition, LeaderCrash])
-            };
-            Settings {
-                delay_us: 15_000,
-                jitter_us: 20_000,
-                ..Settings::drawn(seed, options)
-            }
+            let features = Some(Features { change_members: true, ..Features::NONE });
+            let options = ScenarioOptions { features, ..among(5, 10, &[Members, Partition, LeaderCrash]) };
+            Settings { delay_us: 15_000, jitter_us: 20_000, ..Settings::drawn(seed, options) }
         }
         // The successor, or the new member, never answers.
         Rule::TransferHasDeadline => Settings::drawn(seed, among(5, 10, &[Transfer, Wipe])),
@@ -179,28 +169,13 @@ impl KnownRun {
 /// Calls `more` before every seed and once a second of virtual time; the hunt ends when it returns false.
 pub fn hunt(rule: Rule, seeds_max: u64, mut more: impl FnMut() -> bool) -> Hunt {
     let is_tailored = is_of_extensions(rule) && special(rule, 0).is_some();
-    let ordinary_max = if is_tailored {
-        seeds_max.min(SEEDS_BEFORE_SPECIAL)
-    } else {
-        seeds_max
-    };
+    let ordinary_max = if is_tailored { seeds_max.min(SEEDS_BEFORE_SPECIAL) } else { seeds_max };
     let ordinary = search(ordinary_max, false, &mut more, |seed| Some(ordinary(rule, seed)));
-    let is_direct = ordinary
-        .caught
-        .as_ref()
-        .is_some_and(|(_, violation)| violation.guarantee.is_direct());
+    let is_direct = ordinary.caught.as_ref().is_some_and(|(_, violation)| violation.guarantee.is_direct());
     let is_needed = (ordinary.caught.is_none() || is_direct) && !ordinary.cut_short && special(rule, 0).is_some();
-    let seeds_max = if is_direct {
-        seeds_max.min(SEEDS_FOR_HARM)
-    } else {
-        seeds_max
-    };
+    let seeds_max = if is_direct { seeds_max.min(SEEDS_FOR_HARM) } else { seeds_max };
     let special = is_needed.then(|| search(seeds_max, is_direct, &mut more, |seed| special(rule, seed)));
-    Hunt {
-        rule,
-        ordinary,
-        special,
-    }
+    Hunt { rule, ordinary, special }
 }
 
 fn search(
@@ -212,11 +187,7 @@ fn search(
     let mut seeds = 0;
     while seeds < seeds_max {
         if !more() {
-            return Search {
-                seeds,
-                cut_short: true,
-                caught: None,
-            };
+            return Search { seeds, cut_short: true, caught: None };
         }
         let seed = seeds;
         let Some(scenario) = scenario(seed) else { break };
@@ -226,27 +197,13 @@ fn search(
             is_whole
         });
         if !is_whole && outcome.violation.is_none() {
-            return Search {
-                seeds,
-                cut_short: true,
-                caught: None,
-            };
+            return Search { seeds, cut_short: true, caught: None };
         }
         seeds += 1;
-        if let Some(violation) = outcome
-            .violation
-            .filter(|violation| !(needs_harm && violation.guarantee.is_direct()))
+        if let Some(violation) = outcome.violation.filter(|violation| !(needs_harm && violation.guarantee.is_direct()))
         {
-            return Search {
-                seeds,
-                cut_short: false,
-                caught: Some((seed, violation)),
-            };
+            return Search { seeds, cut_short: false, caught: Some((seed, violation)) };
         }
     }
-    Search {
-        seeds,
-        cut_short: false,
-        caught: None,
-    }
+    Search { seeds, cut_short: false, caught: None }
 }

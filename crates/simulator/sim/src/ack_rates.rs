@@ -18,9 +18,7 @@ pub struct AckRates {
 impl AckRates {
     /// Adds a run, unless it has fewer than three nodes or no operations. It counts until a wipe leaves no working majority.
     pub fn add(&mut self, seed: u64, outcome: &RunOutcome) {
-        let (asked, acknowledged) = outcome
-            .served_until_loss
-            .unwrap_or((outcome.asked, outcome.acknowledged));
+        let (asked, acknowledged) = outcome.served_until_loss.unwrap_or((outcome.asked, outcome.acknowledged));
         if outcome.nodes >= NODES_MIN
             && let Some(share) = (acknowledged * 1000).checked_div(asked)
         {
@@ -68,9 +66,7 @@ mod tests {
 
     #[test]
     fn clusters_that_are_mostly_unavailable_are_noticed() {
-        let service = |shares: &[u64]| AckRates {
-            shares: shares.iter().copied().zip(0..).collect(),
-        };
+        let service = |shares: &[u64]| AckRates { shares: shares.iter().copied().zip(0..).collect() };
         assert!(service(&[]).is_alive());
         assert!(service(&[100, 500, 900]).is_alive());
         assert!(!service(&[99, 500, 900]).is_alive(), "one run was mostly unavailable");

@@ -174,9 +174,7 @@ impl CheckedRun {
         if let Err(why) = self.checker.found(at, members) {
             self.unjudged.get_or_insert_with(|| (at, why.to_owned()));
         }
-        members
-            .iter()
-            .for_each(|node| self.step_checker.started(at, &self.checker, node));
+        members.iter().for_each(|node| self.step_checker.started(at, &self.checker, node));
         self.known.extend(members.iter().map(|node| node.view().id));
         let Some(furthest) = members.iter().max_by_key(|node| node.view().last_applied) else {
             return;
@@ -333,8 +331,7 @@ impl CheckedRun {
             // A majority without its data commits the same indexes again.
             if self.majority_lost.is_none() {
                 self.history_checker.committed(index, &command);
-                self.lost_writes
-                    .add_earlier(turn.at, index, command, &self.history_checker);
+                self.lost_writes.add_earlier(turn.at, index, command, &self.history_checker);
             }
         }
     }
@@ -349,17 +346,14 @@ impl CheckedRun {
         if let Err(why) = self.checker.found(at, &nodes) {
             self.unjudged = Some((at, why.to_owned()));
         }
-        nodes
-            .iter()
-            .for_each(|node| self.step_checker.started(at, &self.checker, node));
+        nodes.iter().for_each(|node| self.step_checker.started(at, &self.checker, node));
         if let Some(furthest) = nodes.iter().max_by_key(|node| node.view().last_applied) {
             let applied = furthest.view().last_applied;
             if self.known.is_empty() && applied > LogIndex::ZERO {
                 self.history_checker.found_at_work(at, applied, furthest.queues());
             }
         }
-        self.known
-            .extend(members.iter().copied().chain(down.iter().map(|node| node.view().id)));
+        self.known.extend(members.iter().copied().chain(down.iter().map(|node| node.view().id)));
     }
 
     /// Replays and checks the next node input. Returns false if it has not arrived yet.
@@ -388,30 +382,15 @@ impl CheckedRun {
                 && self.unjudged.is_none()
                 && self.violations.is_empty()
                 && !self.known.contains(&message.from)
-                && self
-                    .tape
-                    .node(turn.node)
-                    .is_some_and(|node| !node.members().contains(&message.from))
+                && self.tape.node(turn.node).is_some_and(|node| !node.members().contains(&message.from))
             {
-                self.unjudged = Some((
-                    *at,
-                    format!("{} took part while its inputs were not recorded", message.from),
-                ));
+                self.unjudged = Some((*at, format!("{} took part while its inputs were not recorded", message.from)));
             }
-            on_event(RunEvent {
-                at: *at,
-                what: RunEventKind::Reported {
-                    node: turn.node,
-                    event: event.clone(),
-                },
-            });
+            on_event(RunEvent { at: *at, what: RunEventKind::Reported { node: turn.node, event: event.clone() } });
         }
         if let TurnKind::Ended = turn.what {
             self.unchecked_events.remove(&turn.node);
-            on_event(RunEvent {
-                at: turn.at,
-                what: RunEventKind::Crashed { node: turn.node },
-            });
+            on_event(RunEvent { at: turn.at, what: RunEventKind::Crashed { node: turn.node } });
         }
         let is_judged = self.why_unjudged().is_none();
         self.later_steps.follow(&self.tape, &turn, &events, is_judged);
@@ -432,12 +411,7 @@ impl CheckedRun {
     fn check(&mut self, turn: &Turn, events: &mut Vec<(Instant, NodeEvent)>) -> Result<(), Violation> {
         let id = turn.node;
         match turn.what {
-            TurnKind::Began {
-                durability,
-                is_wiped,
-                ref recovery,
-                ..
-            } => {
+            TurnKind::Began { durability, is_wiped, ref recovery, .. } => {
                 let Some(node) = self.tape.node(id) else { return Ok(()) };
                 let begins_with_nothing = node.view().last_index() == LogIndex::ZERO;
                 let how = match durability {
@@ -479,8 +453,7 @@ impl CheckedRun {
                     // The tape dates a flush by the next input, which can come many milliseconds after the step.
                     let (at, view) = (node.now().min(turn.at), node.view());
                     self.checker.check_step(at, &view, unchecked_events, wrote)?;
-                    self.step_checker
-                        .stepped(at, &self.checker, (node, &view), unchecked_events);
+                    self.step_checker.stepped(at, &self.checker, (node, &view), unchecked_events);
                 }
                 unchecked_events.clear();
             }
@@ -571,12 +544,7 @@ impl CheckedRun {
                 self.cause = Some(cause);
             }
         }
-        on_event(RunEvent {
-            at: violation.at,
-            what: RunEventKind::Violated {
-                text: violation.to_string(),
-            },
-        });
+        on_event(RunEvent { at: violation.at, what: RunEventKind::Violated { text: violation.to_string() } });
         if self.violations.len() < VIOLATIONS_MAX {
             self.violations.push(violation);
         }
@@ -587,10 +555,7 @@ impl CheckedRun {
 pub fn as_found(node: &Node) -> Recovery {
     let view = node.view();
     Recovery {
-        hard_state: HardState {
-            term: view.term,
-            voted_for: view.voted_for,
-        },
+        hard_state: HardState { term: view.term, voted_for: view.voted_for },
         snapshot_index: view.snapshot_index(),
         last_index: view.last_index(),
         bytes: 0,

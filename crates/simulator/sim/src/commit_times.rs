@@ -45,11 +45,7 @@ impl fmt::Display for CommitTimes {
         match [50, 99, 100].map(|percent| self.percentile_ms(percent)) {
             [Some(only), ..] if self.runs() == 1 => write!(f, "{only} ms"),
             [Some(median), Some(p99), Some(most)] => {
-                write!(
-                    f,
-                    "median {median} ms, p99 {p99} ms, at most {most} ms, in {} runs",
-                    self.runs()
-                )
+                write!(f, "median {median} ms, p99 {p99} ms, at most {most} ms, in {} runs", self.runs())
             }
             _ => f.write_str("not measured"),
         }
@@ -68,10 +64,7 @@ mod tests {
         }
         let [mut all, other] = parts;
         all.merge(&serde_json::from_str(&serde_json::to_string(&other).unwrap()).unwrap());
-        assert_eq!(
-            [50, 99, 100].map(|percent| all.percentile_ms(percent)),
-            [100, 198, 200].map(Some)
-        );
+        assert_eq!([50, 99, 100].map(|percent| all.percentile_ms(percent)), [100, 198, 200].map(Some));
         assert_eq!(CommitTimes::default().percentile_ms(50), None);
     }
 }

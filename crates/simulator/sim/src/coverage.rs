@@ -27,12 +27,7 @@ const NONE: Counts = [0; FaultKind::ALL.len()];
 
 impl Default for Coverage {
     fn default() -> Coverage {
-        Coverage {
-            counted: NONE,
-            open: NONE,
-            is_open: false,
-            extensions: [0; PRIORITIES + 1],
-        }
+        Coverage { counted: NONE, open: NONE, is_open: false, extensions: [0; PRIORITIES + 1] }
     }
 }
 
@@ -42,10 +37,7 @@ impl Coverage {
     pub(crate) fn note_event(&mut self, id: NodeId, options: &Options, event: &Event) {
         let extension = match event {
             Event::Leadership(LeadershipEvent::PreVoteAnswered { refusal: Some(_), .. }) => Feature::PreVote as usize,
-            Event::BecameFollower {
-                reason: FollowReason::NoMajority { .. },
-                ..
-            } => Feature::CheckQuorum as usize,
+            Event::BecameFollower { reason: FollowReason::NoMajority { .. }, .. } => Feature::CheckQuorum as usize,
             Event::Leadership(LeadershipEvent::TimeoutsStretched { cause: Some(_), .. }) => {
                 Feature::StretchTimeouts as usize
             }
@@ -69,11 +61,7 @@ impl Coverage {
 
     /// Returns the name of each feature, and then `priorities`, with how often it took effect.
     pub fn of_extensions(&self) -> impl Iterator<Item = (&'static str, u64)> {
-        Feature::ALL
-            .iter()
-            .map(|feature| feature.name())
-            .chain(["priorities"])
-            .zip(self.extensions)
+        Feature::ALL.iter().map(|feature| feature.name()).chain(["priorities"]).zip(self.extensions)
     }
 
     /// Records that a fault took effect.

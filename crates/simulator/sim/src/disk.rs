@@ -116,11 +116,7 @@ impl SimulatedDisk {
 
     /// Creates a disk whose first file has these contents, of which the first `flushed` bytes are flushed.
     pub(crate) fn holding(file: Vec<u8>, flushed: usize, rules: &Rules) -> SimulatedDisk {
-        let file = File {
-            flushed,
-            bytes: file,
-            ..File::default()
-        };
+        let file = File { flushed, bytes: file, ..File::default() };
         SimulatedDisk::of([file, File::default()], rules)
     }
 
@@ -129,11 +125,7 @@ impl SimulatedDisk {
         if !rules.believe_only_plausible_counts {
             disk.trust_write_counts();
         }
-        SimulatedDisk {
-            disk,
-            flushes: VecDeque::new(),
-            damaged: false,
-        }
+        SimulatedDisk { disk, flushes: VecDeque::new(), damaged: false }
     }
 
     /// Reports whether a bit of flushed data has flipped since a node last started from this disk.
@@ -200,13 +192,7 @@ impl SimulatedDisk {
     /// Starts a flush that completes at `done_at`, but not before the previous flush. Returns when it completes.
     pub(crate) fn flush(&mut self, write: WriteId, now: Instant, done_at: Instant, term: Term) -> Instant {
         let done_at = self.flushes.back().map_or(done_at, |last| done_at.max(last.done_at));
-        self.flushes.push_back(Flush {
-            write,
-            asked_at: now,
-            done_at,
-            term,
-            part: self.disk.begin_flush(),
-        });
+        self.flushes.push_back(Flush { write, asked_at: now, done_at, term, part: self.disk.begin_flush() });
         done_at
     }
 
@@ -269,10 +255,7 @@ impl SimulatedDisk {
 
     /// Returns when the last flush in progress completes.
     pub(crate) fn last_done(&self) -> Option<Instant> {
-        self.flushes
-            .back()
-            .map(|flush| flush.done_at)
-            .filter(|at| *at != Instant::NEVER)
+        self.flushes.back().map(|flush| flush.done_at).filter(|at| *at != Instant::NEVER)
     }
 
     /// Returns the number of bytes that are written and not flushed.
@@ -394,11 +377,7 @@ impl File {
             hole.rewritten = false;
         }
         if self.unflushed() > 0 {
-            self.holes.push(Hole {
-                begin: self.flushed,
-                end: self.bytes.len(),
-                rewritten: false,
-            });
+            self.holes.push(Hole { begin: self.flushed, end: self.bytes.len(), rewritten: false });
             self.flushed = self.bytes.len();
         }
     }

@@ -47,13 +47,7 @@ impl PartialOrd for Time {
 
 impl<T> EventQueue<T> {
     pub(crate) fn new() -> EventQueue<T> {
-        EventQueue {
-            soon: Vec::new(),
-            later: BinaryHeap::new(),
-            events: Vec::new(),
-            free: Vec::new(),
-            pushed: 0,
-        }
+        EventQueue { soon: Vec::new(), later: BinaryHeap::new(), events: Vec::new(), free: Vec::new(), pushed: 0 }
     }
 
     #[inline]
@@ -83,10 +77,7 @@ impl<T> EventQueue<T> {
 
     /// Returns the time of the next event, or [`Instant::NEVER`].
     pub(crate) fn next(&self) -> Instant {
-        self.soon
-            .last()
-            .or(self.later.peek())
-            .map_or(Instant::NEVER, |time| time.at)
+        self.soon.last().or(self.later.peek()).map_or(Instant::NEVER, |time| time.at)
     }
 
     /// Removes all events for which `is_kept` is false.

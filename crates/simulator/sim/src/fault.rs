@@ -101,11 +101,7 @@ pub enum FaultSpec {
     /// `boots`: nodes boot from the disks of that instant; otherwise they continue from their saved states.
     /// `stays_behind`: one disk keeps the log of the old epoch, which its node must refuse. `clients_go_on`: the
     /// clients whose bits are set continue, the others restart.
-    GoBack {
-        boots: bool,
-        stays_behind: Option<NodeId>,
-        clients_go_on: u16,
-    },
+    GoBack { boots: bool, stays_behind: Option<NodeId>, clients_go_on: u16 },
     /// A client gives up its present operation.
     Abandon { client: u16 },
     /// An earlier request of a client arrives again, at this node. `back` counts from the client's last request.
@@ -199,18 +195,11 @@ impl FaultSpec {
             Self::OldRequest { node, .. } => (Client, Short, vec![node], true),
             Self::Transfer { to } => (Admin, Short, Vec::from_iter(to), true),
             Self::RemoveLeader { .. } => (Admin, Short, vec![], true),
-            Self::ChangeMembers {
-                voters,
-                learners,
-                removed,
-            } => (Admin, Short, nodes_in(voters | learners | removed).collect(), true),
+            Self::ChangeMembers { voters, learners, removed } => {
+                (Admin, Short, nodes_in(voters | learners | removed).collect(), true)
+            }
         };
-        Profile {
-            class,
-            length,
-            nodes,
-            is_in_range,
-        }
+        Profile { class, length, nodes, is_in_range }
     }
 
     /// Returns the nodes of a [`Length::Long`] fault, and none of any other.
@@ -228,10 +217,9 @@ impl Fault {
             FaultSpec::Partition { side } => {
                 ((side >> (from.0 - 1) & 1) != (side >> (to.0 - 1) & 1)).then_some(FaultKind::Partition)
             }
-            FaultSpec::OneWayCut {
-                from: cut_from,
-                to: cut_to,
-            } => ((cut_from, cut_to) == (from, to)).then_some(FaultKind::OneWayCut),
+            FaultSpec::OneWayCut { from: cut_from, to: cut_to } => {
+                ((cut_from, cut_to) == (from, to)).then_some(FaultKind::OneWayCut)
+            }
             FaultSpec::Isolated { node, hears, is_heard } => {
                 let is_cut = (node == to && !hears) || (node == from && !is_heard);
                 is_cut.then_some(FaultKind::LeaderCut)
@@ -295,11 +283,7 @@ impl fmt::Display for FaultSpec {
                 )
             }
             FaultSpec::HeavyTail { per_mille, least_us } => {
-                write!(
-                    f,
-                    "{per_mille} ‰ of the messages are delayed by {} ms or much more",
-                    ms(least_us)
-                )
+                write!(f, "{per_mille} ‰ of the messages are delayed by {} ms or much more", ms(least_us))
             }
             FaultSpec::OldMessages { count } => write!(f, "{count} old messages are sent again"),
             FaultSpec::Deaf { node } => write!(f, "{node} receives nothing"),
@@ -317,11 +301,7 @@ impl fmt::Display for FaultSpec {
             FaultSpec::RestartAll { .. } => write!(f, "all nodes crash"),
             FaultSpec::Pause { node } => write!(f, "{node} is paused"),
             FaultSpec::Skew { node, per_mille } => {
-                write!(
-                    f,
-                    "the clock of {node} runs at {} × its normal speed",
-                    f64::from(per_mille) / 1_000.0
-                )
+                write!(f, "the clock of {node} runs at {} × its normal speed", f64::from(per_mille) / 1_000.0)
             }
             FaultSpec::SlowFlush { node, us } => write!(f, "flushes on {node} take {} ms longer", ms(us)),
             FaultSpec::LateFlush { node } => write!(f, "no flush on {node} completes"),
@@ -344,19 +324,13 @@ impl fmt::Display for FaultSpec {
             FaultSpec::NoRoom { node: None } => write!(f, "no disk has space for a while"),
             FaultSpec::Chain { first } => write!(f, "the links form a chain that starts at {first}"),
             FaultSpec::Star { hub, alone_us: 0 } => write!(f, "only the links of {hub} work"),
-            FaultSpec::Star { hub, alone_us } => write!(
-                f,
-                "{hub} is cut off for {} ms, and then only its links work",
-                ms(alone_us)
-            ),
+            FaultSpec::Star { hub, alone_us } => {
+                write!(f, "{hub} is cut off for {} ms, and then only its links work", ms(alone_us))
+            }
             FaultSpec::StalledDisk => write!(f, "no flush on the leader completes"),
             FaultSpec::Transfer { to: Some(to) } => write!(f, "the leader is asked to hand over to {to}"),
             FaultSpec::Transfer { to: None } => write!(f, "the leader is asked to hand over"),
-            FaultSpec::ChangeMembers {
-                voters,
-                learners,
-                removed,
-            } => {
+            FaultSpec::ChangeMembers { voters, learners, removed } => {
                 let [voters, learners, removed] = [voters, learners, removed].map(numbers);
                 write!(
                     f,

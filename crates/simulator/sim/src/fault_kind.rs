@@ -123,10 +123,7 @@ impl FaultKind {
     /// Reports whether this kind is not a fault by itself, but describes what a crash does to data that was not
     /// flushed.
     pub(crate) fn is_of_tail(self) -> bool {
-        matches!(
-            self,
-            FaultKind::LostTail | FaultKind::TornWrite | FaultKind::FlipUnacknowledged
-        )
+        matches!(self, FaultKind::LostTail | FaultKind::TornWrite | FaultKind::FlipUnacknowledged)
     }
 }
 
@@ -143,10 +140,7 @@ impl FaultKinds {
 
     /// Returns the kinds that are not aimed at the extensions of Raft.
     pub fn basic() -> FaultKinds {
-        FaultKinds::all()
-            .iter()
-            .filter(|kind| *kind < FaultKind::LongDeaf)
-            .collect()
+        FaultKinds::all().iter().filter(|kind| *kind < FaultKind::LongDeaf).collect()
     }
 
     /// Returns this set without the kinds that need a feature which is off.

@@ -99,17 +99,11 @@ pub fn write(scenario: &Scenario) -> Result<Vec<u8>, String> {
     } else if scenario.moves.iter().any(is_new) || settings.runs_to_harm || settings.timeouts_spared > 0 {
         (VERSION_WITHOUT_DAMAGE, postcard::to_vec(&with_ending))
     } else if !settings.edits.is_empty() {
-        (
-            VERSION_WITHOUT_CALLS,
-            postcard::to_vec(&(without_moves, &scenario.moves, &settings.edits)),
-        )
+        (VERSION_WITHOUT_CALLS, postcard::to_vec(&(without_moves, &scenario.moves, &settings.edits)))
     } else if scenario.moves.is_empty() && !names_disks && !settings.founders_stand {
         (VERSION_WITH_HISTORIES, postcard::to_vec(&without_moves))
     } else {
-        let has_part = scenario
-            .moves
-            .iter()
-            .any(|(_, next)| matches!(next, Move::DeliverPart { .. }));
+        let has_part = scenario.moves.iter().any(|(_, next)| matches!(next, Move::DeliverPart { .. }));
         let version = if settings.founders_stand {
             VERSION_WITHOUT_EDITS
         } else if names_disks {
@@ -220,9 +214,7 @@ fn check_edited(scenario: &Scenario) -> Result<(), FileError> {
     {
         return Ok(());
     }
-    Err(FileError::Absurd(
-        "it has edits together with extensions, lost disks or links without delay",
-    ))
+    Err(FileError::Absurd("it has edits together with extensions, lost disks or links without delay"))
 }
 
 fn check_moves(scenario: &Scenario) -> Result<(), FileError> {
@@ -254,40 +246,22 @@ fn check(scenario: &Scenario) -> Result<(), FileError> {
     let settings = &scenario.settings;
     let timing = settings.timing;
     let sound = |fits: bool, why: &'static str| if fits { Ok(()) } else { Err(FileError::Absurd(why)) };
-    sound(
-        (1..=WORKERS_MAX as u8).contains(&settings.nodes),
-        "the number of nodes is out of range",
-    )?;
-    sound(
-        (1..=CLIENTS_MAX).contains(&settings.clients),
-        "the number of clients is out of range",
-    )?;
-    sound(
-        settings.queues > 0 && settings.rate <= RATE_MAX,
-        "the number of queues or operations is out of range",
-    )?;
-    sound(
-        (1..=u64::from(SECONDS_MAX) * 1_000_000).contains(&settings.duration.0),
-        "its duration is out of range",
-    )?;
+    sound((1..=WORKERS_MAX as u8).contains(&settings.nodes), "the number of nodes is out of range")?;
+    sound((1..=CLIENTS_MAX).contains(&settings.clients), "the number of clients is out of range")?;
+    sound(settings.queues > 0 && settings.rate <= RATE_MAX, "the number of queues or operations is out of range")?;
+    sound((1..=u64::from(SECONDS_MAX) * 1_000_000).contains(&settings.duration.0), "its duration is out of range")?;
     sound(
         settings.flush_us.0 <= settings.flush_us.1 && settings.flush_us.1 <= FLUSH_US_MAX,
         "the duration of flushes is out of range",
     )?;
-    sound(
-        settings.delay_us.max(settings.jitter_us) <= netem::DELAY_US_MAX,
-        "the delay of links is out of range",
-    )?;
+    sound(settings.delay_us.max(settings.jitter_us) <= netem::DELAY_US_MAX, "the delay of links is out of range")?;
     sound(settings.commits_within() > 0, "a majority gets no time to commit")?;
     let longest = timing.heartbeat.max(timing.election_min).max(timing.election_max);
     sound(longest.0 <= ELECTION_US_MAX, "its timers are out of range")?;
     timing.check().map_err(FileError::Timing)?;
     for fault in &scenario.faults {
         if let FaultSpec::Skew { per_mille, .. } = fault.what {
-            sound(
-                (1..=1_000_000).contains(&per_mille),
-                "the speed of a clock is out of range",
-            )?;
+            sound((1..=1_000_000).contains(&per_mille), "the speed of a clock is out of range")?;
             skewed(timing, per_mille).check().map_err(FileError::Timing)?;
         }
     }
@@ -307,31 +281,21 @@ fn check(scenario: &Scenario) -> Result<(), FileError> {
         "a priority is out of range",
     )?;
     let possible = |it: Profile| it.is_in_range && it.nodes.into_iter().all(is_member);
-    let in_time = scenario
-        .faults
-        .iter()
-        .all(|fault| fault.at <= end && fault.lasts <= settings.duration);
-    sound(
-        in_time && scenario.faults.is_sorted_by_key(|fault| fault.at),
-        "its faults are out of order, or outlast it",
-    )?;
+    let in_time = scenario.faults.iter().all(|fault| fault.at <= end && fault.lasts <= settings.duration);
+    sound(in_time && scenario.faults.is_sorted_by_key(|fault| fault.at), "its faults are out of order, or outlast it")?;
     sound(
         scenario.faults.iter().all(|fault| possible(fault.what.profile())),
         "a fault names a missing node, or its times are out of range",
     )?;
-    sound(
-        scenario.operations.is_sorted_by_key(|(at, ..)| *at),
-        "its operations are out of order",
-    )
+    sound(scenario.operations.is_sorted_by_key(|(at, ..)| *at), "its operations are out of order")
 }
 
 impl fmt::Display for FileError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            FileError::Foreign => write!(
-                f,
-                "this is not a run of FTQueue: use a file that `ftq sim --trace` or `ftq fuzz` wrote"
-            ),
+            FileError::Foreign => {
+                write!(f, "this is not a run of FTQueue: use a file that `ftq sim --trace` or `ftq fuzz` wrote")
+            }
             FileError::Version(found) => write!(
                 f,
                 "it has version {found} of the format, and this program reads version {VERSION}: repeat it with the `ftq` that wrote \
@@ -367,26 +331,14 @@ mod tests {
     #[test]
     fn a_written_scenario_is_read_again() {
         for seed in 0..50 {
-            let scenario = Scenario::drawn(
-                seed,
-                ScenarioOptions {
-                    seconds: Some(20),
-                    ..ScenarioOptions::default()
-                },
-            );
+            let scenario = Scenario::drawn(seed, ScenarioOptions { seconds: Some(20), ..ScenarioOptions::default() });
             assert_eq!(read(&write(&scenario).unwrap()), Ok(scenario));
         }
     }
 
     #[test]
     fn a_wrong_file_is_refused_with_its_reason() {
-        let scenario = Scenario::drawn(
-            3,
-            ScenarioOptions {
-                seconds: Some(2),
-                ..ScenarioOptions::default()
-            },
-        );
+        let scenario = Scenario::drawn(3, ScenarioOptions { seconds: Some(2), ..ScenarioOptions::default() });
         let bytes = write(&scenario).unwrap();
         assert_eq!(read(b"hello"), Err(FileError::Foreign));
         for cut in MAGIC.len()..bytes.len() {
@@ -402,19 +354,12 @@ mod tests {
         }
         let mut absurd = scenario;
         absurd.settings.nodes = 200;
-        assert_eq!(
-            read(&write(&absurd).unwrap()),
-            Err(FileError::Absurd("the number of nodes is out of range"))
-        );
+        assert_eq!(read(&write(&absurd).unwrap()), Err(FileError::Absurd("the number of nodes is out of range")));
     }
 
     #[test]
     fn a_run_is_written_in_the_oldest_version_that_can_hold_its_moves() {
-        let options = ScenarioOptions {
-            nodes: Some(3),
-            seconds: Some(2),
-            ..ScenarioOptions::default()
-        };
+        let options = ScenarioOptions { nodes: Some(3), seconds: Some(2), ..ScenarioOptions::default() };
         let mut scenario = Scenario::drawn(3, options);
         scenario.settings.histories = Histories::NamedWithDisks;
         for (founders_stand, version) in [(true, 11), (false, 10)] {
@@ -429,12 +374,7 @@ mod tests {
         scenario.moves = vec![take_over, fire(6, 3)];
         let bytes = write(&scenario).unwrap();
         assert_eq!((bytes[MAGIC.len()], read(&bytes)), (8, Ok(scenario.clone())));
-        let part = Move::DeliverPart {
-            from: NodeId(1),
-            to: NodeId(2),
-            number: 0,
-            last: raft_core::LogIndex(1),
-        };
+        let part = Move::DeliverPart { from: NodeId(1), to: NodeId(2), number: 0, last: raft_core::LogIndex(1) };
         for moves in [vec![take_over, (Instant(6), part)], vec![take_over; FEW_MOVES + 1]] {
             scenario.moves = moves;
             let bytes = write(&scenario).unwrap();
@@ -469,32 +409,20 @@ mod tests {
         let reread = |scenario: &Scenario| read(&write(scenario).unwrap()).map_err(|error| error.to_string());
         scenario.settings.timing.election_max = sound.election_min;
         assert!(reread(&scenario).unwrap_err().contains("every election timeout is"));
-        scenario.settings.timing = Timing {
-            heartbeat: sound.election_min,
-            ..sound
-        };
+        scenario.settings.timing = Timing { heartbeat: sound.election_min, ..sound };
         assert!(reread(&scenario).unwrap_err().contains("replace every leader"));
-        scenario.settings.timing = Timing {
-            heartbeat: Duration(1),
-            election_min: Duration(1_000),
-            election_max: Duration(1_900),
-        };
+        scenario.settings.timing =
+            Timing { heartbeat: Duration(1), election_min: Duration(1_000), election_max: Duration(1_900) };
         assert_eq!(reread(&scenario), Ok(scenario.clone()));
         let skew = |per_mille| Fault {
             at: Instant(0),
             lasts: Duration(1),
-            what: FaultSpec::Skew {
-                node: NodeId(1),
-                per_mille,
-            },
+            what: FaultSpec::Skew { node: NodeId(1), per_mille },
         };
         scenario.faults = vec![skew(1_000_000)];
         let why = reread(&scenario).unwrap_err();
         assert!(why.contains("The timers cannot work"), "{why}");
         scenario.faults = vec![skew(0)];
-        assert_eq!(
-            read(&write(&scenario).unwrap()),
-            Err(FileError::Absurd("the speed of a clock is out of range"))
-        );
+        assert_eq!(read(&write(&scenario).unwrap()), Err(FileError::Absurd("the speed of a clock is out of range")));
     }
 }

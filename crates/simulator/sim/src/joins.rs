@@ -169,10 +169,7 @@ impl<'a> Run<'a> {
                 continue;
             }
             let members: Vec<Member> = self.machines.iter().filter_map(|it| it.member.clone()).collect();
-            let moved = Member {
-                host: format!("moved-{position}"),
-                ..members[position].clone()
-            };
+            let moved = Member { host: format!("moved-{position}"), ..members[position].clone() };
             if let Err(why) = placement::check_move(&moved, &members) {
                 return Err(self.world.violation(Guarantee::Converges, why.to_string()));
             }
@@ -184,11 +181,7 @@ impl<'a> Run<'a> {
         self.counts.have_all_moved = self.counts.moves as usize == self.machines.len();
         let contacts = [0, 1].map(|position| self.machines[position].member.clone());
         for (position, machine) in self.machines.iter_mut().enumerate() {
-            if machine
-                .member
-                .as_ref()
-                .is_some_and(|node| node.host.starts_with("moved"))
-            {
+            if machine.member.as_ref().is_some_and(|node| node.host.starts_with("moved")) {
                 machine.contact.clone_from(&contacts[usize::from(position == 0)]);
             }
         }
@@ -219,12 +212,7 @@ impl<'a> Run<'a> {
             Ok(Step::Send { to, change, attempt }) => {
                 let is_late = has_faults && self.random.random_ratio(1, 4);
                 let arrives = if is_late { self.later() } else { self.world.now() };
-                self.orders.push(Order {
-                    arrives,
-                    to,
-                    change,
-                    sender: (position, attempt),
-                });
+                self.orders.push(Order { arrives, to, change, sender: (position, attempt) });
                 Ok(())
             }
             Ok(Step::Boot { id, is_empty }) => {
@@ -238,9 +226,7 @@ impl<'a> Run<'a> {
                 }
                 self.world.act(&UserAction::Start(id))
             }
-            Err(why) => Err(self
-                .world
-                .violation(Guarantee::Converges, format!("a join is refused: {why}"))),
+            Err(why) => Err(self.world.violation(Guarantee::Converges, format!("a join is refused: {why}"))),
         }
     }
 
@@ -249,10 +235,7 @@ impl<'a> Run<'a> {
         let leader = self.world.followed_leader();
         let nodes = self.world.nodes();
         let node = nodes.max_by_key(|node| (Some(node.view().id) == leader, node.view().configuration_index))?;
-        let mut roster = self
-            .machines
-            .iter()
-            .find_map(|machine| machine.roster(node, &self.founders))?;
+        let mut roster = self.machines.iter().find_map(|machine| machine.roster(node, &self.founders))?;
         roster.seats.is_committed |= !self.waits_for_commit;
         Some(roster)
     }

@@ -69,11 +69,8 @@ impl Lineages {
 
     fn check(&mut self, at: Instant, view: &View<'_, Replica>, changed_from: LogIndex) -> Result<(), Violation> {
         let (id, lineage) = (view.id, self.lineage_of(view));
-        let now = Seen {
-            lineage,
-            commit_index: view.commit_index,
-            leads: (view.role == Role::Leader).then_some(view.term),
-        };
+        let now =
+            Seen { lineage, commit_index: view.commit_index, leads: (view.role == Role::Leader).then_some(view.term) };
         let before = self.nodes.insert(id, now).unwrap_or_default();
         let is_committed = |first: Key| self.committed.contains_key(&(first, first.0));
         if before.lineage != lineage && before.lineage.is_some_and(is_committed) {

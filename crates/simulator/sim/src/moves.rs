@@ -113,12 +113,8 @@ impl Move {
             | Move::Retry(_, node)
             | Move::SetVoters(node, _)
             | Move::Propose(node, _) => vec![node],
-            Move::Deliver {
-                from: one, to: other, ..
-            }
-            | Move::DeliverPart {
-                from: one, to: other, ..
-            }
+            Move::Deliver { from: one, to: other, .. }
+            | Move::DeliverPart { from: one, to: other, .. }
             | Move::Transfer(one, other)
             | Move::Change(one, other, _) => {
                 vec![one, other]

@@ -41,12 +41,8 @@ const PROCEDURES: [Procedure; 8] = [
 /// What only happens to a careless operator.
 const MISHAPS: [Procedure; 2] = [Site::bring_back, Site::suffer_outage];
 /// The slips with folders. The careless operator makes each in every fourth run.
-const SLIPS: [Procedure; 4] = [
-    Site::swap_folders,
-    Site::forget_volumes,
-    Site::put_one_back,
-    Site::delete_data_of_running_nodes,
-];
+const SLIPS: [Procedure; 4] =
+    [Site::swap_folders, Site::forget_volumes, Site::put_one_back, Site::delete_data_of_running_nodes];
 
 /// What happened in a run.
 #[derive(Clone, Debug)]
@@ -65,19 +61,12 @@ pub struct Outcome {
 pub fn run(seed: u64, without: Option<Safeguard>) -> Outcome {
     let mut site = Site::new(seed, without, !seed.is_multiple_of(4));
     let harm = work(&mut site).err();
-    Outcome {
-        steps: site.steps,
-        items: site.ledger.checked,
-        harm,
-    }
+    Outcome { steps: site.steps, items: site.ledger.checked, harm }
 }
 
 fn work(site: &mut Site) -> Result<(), Harm> {
     // With few kinds in a run, they meet each other far more often.
-    let mut kinds: Vec<Procedure> = (0..2)
-        .filter_map(|_| PROCEDURES.choose(&mut site.random))
-        .copied()
-        .collect();
+    let mut kinds: Vec<Procedure> = (0..2).filter_map(|_| PROCEDURES.choose(&mut site.random)).copied().collect();
     if site.is_careless {
         kinds.extend(MISHAPS);
         kinds.extend(SLIPS.iter().filter(|_| site.random.random_ratio(1, 4)));

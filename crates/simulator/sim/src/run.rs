@@ -54,11 +54,7 @@ pub struct Progress {
 
 impl Progress {
     fn of(world: &World<'_>) -> Progress {
-        Progress {
-            now: world.now(),
-            events: world.events(),
-            sent_bytes: world.sent_bytes(),
-        }
+        Progress { now: world.now(), events: world.events(), sent_bytes: world.sent_bytes() }
     }
 }
 
@@ -226,11 +222,7 @@ fn carry_out_with<'a>(
     on_event: &mut dyn FnMut(RunEvent),
 ) -> RunOutcome {
     let mut progress = |world: &mut World<'a>| progress(Progress::of(world));
-    run_to_completion(carry_out_in(
-        world,
-        async |world: &mut World<'a>| progress(world),
-        on_event,
-    ))
+    run_to_completion(carry_out_in(world, async |world: &mut World<'a>| progress(world), on_event))
 }
 
 /// Returns the direct check that a run has failed. In an ablated run, only those of the extensions count.
@@ -238,17 +230,10 @@ fn failed_direct_check(world: &World<'_>) -> Option<Violation> {
     if world.runs_to_harm() {
         return None;
     }
-    let StepChecker {
-        first, first_direct, ..
-    } = &world.step_checker;
+    let StepChecker { first, first_direct, .. } = &world.step_checker;
     let has_extensions = world.settings().features != Features::NONE;
     let of_extensions = first_direct.clone().filter(|_| has_extensions);
-    of_extensions.or_else(|| {
-        first
-            .clone()
-            .filter(|_| !world.scenario.is_ablated())
-            .map(Violation::from)
-    })
+    of_extensions.or_else(|| first.clone().filter(|_| !world.scenario.is_ablated()).map(Violation::from))
 }
 
 /// Returns the result of a run whose callbacks never pause.
@@ -303,12 +288,7 @@ async fn carry_out_in<'a>(
     outcome.leader_time = world.leader_time();
     world.take_events().for_each(&mut on_event);
     if let Some(violation) = &outcome.violation {
-        on_event(RunEvent {
-            at: violation.at,
-            what: RunEventKind::Violated {
-                text: violation.to_string(),
-            },
-        });
+        on_event(RunEvent { at: violation.at, what: RunEventKind::Violated { text: violation.to_string() } });
     }
     outcome.virtual_time = Duration(world.now().0);
     outcome.events = world.events();
@@ -460,14 +440,8 @@ fn finish(world: &mut World<'_>, outcome: &mut RunOutcome) -> Result<(), Violati
     let members = world.leading_node().map(|leader| leader.view().configuration);
     let is_member = |id| members.is_none_or(|members| members.member(id).is_some());
     for node in world.nodes().filter(|node| is_member(node.view().id)) {
-        let same = world
-            .history_checker
-            .queues()
-            .map(|items| items.copied().collect::<Vec<i64>>());
-        let held = node
-            .queues()
-            .queues()
-            .map(|queue| queue.items.iter().copied().collect::<Vec<i64>>());
+        let same = world.history_checker.queues().map(|items| items.copied().collect::<Vec<i64>>());
+        let held = node.queues().queues().map(|queue| queue.items.iter().copied().collect::<Vec<i64>>());
         if !same.eq(held) {
             let id = node.view().id;
             let detail = format!("{id} has other items in its queues than its log produces");
@@ -496,12 +470,7 @@ pub fn run_recorded(
     on_event: impl FnMut(RunEvent),
     mut save: impl FnMut(Vec<NodeSegment>),
 ) -> RunOutcome {
-    run_to_completion(run_recorded_async(
-        scenario,
-        events_max,
-        on_event,
-        async |segments, _, _| save(segments),
-    ))
+    run_to_completion(run_recorded_async(scenario, events_max, on_event, async |segments, _, _| save(segments)))
 }
 
 /// Carries out a scenario like [`run_recorded`], with a `save` that may pause and also gets the writes that clients have sent.

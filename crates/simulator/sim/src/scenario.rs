@@ -55,12 +55,7 @@ impl Scenario {
             histories: Histories::One,
             ..Settings::drawn(0, options)
         };
-        Scenario {
-            settings,
-            faults: Vec::new(),
-            operations: Vec::new(),
-            moves: Vec::new(),
-        }
+        Scenario { settings, faults: Vec::new(), operations: Vec::new(), moves: Vec::new() }
     }
 
     /// Returns the same run with these edits.
@@ -81,12 +76,7 @@ impl Scenario {
         let mut draw = draw::Draw::new(&settings);
         let faults = draw.faults();
         let operations = draw.operations();
-        Scenario {
-            settings,
-            faults,
-            operations,
-            moves: Vec::new(),
-        }
+        Scenario { settings, faults, operations, moves: Vec::new() }
     }
 
     /// Reports whether the nodes run without a rule, from the start or at the end.

@@ -207,31 +207,20 @@ impl Settings {
         random.set_stream(EXTENSIONS_STREAM);
         let mut draw = |low: u64, high: u64| low + random.next_u64() % (high - low + 1);
         let features = options.features.unwrap_or(drawn_features(seed, &mut draw));
-        let priorities = options
-            .priorities
-            .or(drawn_priorities(&mut draw).filter(|_| features != Features::NONE));
+        let priorities = options.priorities.or(drawn_priorities(&mut draw).filter(|_| features != Features::NONE));
         let further = FaultKinds::all().iter().filter(|kind| !FaultKinds::basic().has(*kind));
         let mut drawn: FaultKinds = further.filter(|_| draw(0, 4) < odds).chain(basic.iter()).collect();
         if !(features.pre_vote && features.check_quorum) {
             // A deaf node would stop this cluster for the whole run, and hide all other faults.
             drawn = drawn.without(FaultKind::LongDeaf);
         }
-        let faults: FaultKinds = allowed
-            .possible_with(features)
-            .iter()
-            .filter(|kind| options.every_fault || drawn.has(*kind))
-            .collect();
+        let faults: FaultKinds =
+            allowed.possible_with(features).iter().filter(|kind| options.every_fault || drawn.has(*kind)).collect();
         let grows = options.nodes.is_none() && (faults.has(FaultKind::Members) || faults.has(FaultKind::NewIdentity));
-        let spares = if grows {
-            [1, 1, 2, 2, 3, 6][draw(0, 5) as usize]
-        } else {
-            0
-        };
+        let spares = if grows { [1, 1, 2, 2, 3, 6][draw(0, 5) as usize] } else { 0 };
         let nodes = options.nodes.unwrap_or(nodes + spares).clamp(1, WORKERS_MAX as u8);
         let priorities = (1..=nodes).map(NodeId).zip(priorities.into_iter().flatten());
-        let priorities = priorities
-            .filter(|(_, priority)| *priority != PRIORITY_DEFAULT)
-            .collect();
+        let priorities = priorities.filter(|(_, priority)| *priority != PRIORITY_DEFAULT).collect();
         let boots_like_servers = faults.has(FaultKind::Rejoin) && options.ablate.is_none() && seed % 3 == 1;
         Settings {
             seed,
@@ -272,11 +261,7 @@ impl Settings {
 
     /// Returns the [`EmptyDisk`] of a founder that cannot know whether it is new.
     pub(crate) fn unknown_disk(&self) -> EmptyDisk {
-        if self.founders_stand {
-            EmptyDisk::UnknownStanding
-        } else {
-            EmptyDisk::Unknown
-        }
+        if self.founders_stand { EmptyDisk::UnknownStanding } else { EmptyDisk::Unknown }
     }
 
     /// Returns the longest election timeout that a node can have without extensions. An edit can make it longer than `timing` says.
@@ -331,11 +316,7 @@ fn drawn_features(seed: u64, draw: &mut impl FnMut(u64, u64) -> u64) -> Features
     let has_all = draw(0, 2) > 0;
     Feature::ALL.iter().fold(Features::NONE, |features, feature| {
         // A further draw would change the faults of every seed.
-        let number = if *feature == Feature::QuietCommit {
-            seed % 3
-        } else {
-            draw(0, 2)
-        };
+        let number = if *feature == Feature::QuietCommit { seed % 3 } else { draw(0, 2) };
         features.with(*feature, number > 0 || has_all)
     })
 }

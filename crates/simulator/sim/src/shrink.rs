@@ -18,11 +18,8 @@ pub const TRIES_MAX: u32 = 2_000;
 /// Time that a shortened run continues after its violation.
 const AFTER: Duration = Duration::from_millis(10);
 /// Times that a shortened run continues after the first call that cannot be explained.
-const AFTER_CALLS: [Duration; 3] = [
-    Duration::from_millis(200),
-    Duration::from_millis(1_000),
-    Duration::from_millis(5_000),
-];
+const AFTER_CALLS: [Duration; 3] =
+    [Duration::from_millis(200), Duration::from_millis(1_000), Duration::from_millis(5_000)];
 /// The shortest run, and the shortest stretch of time that is removed.
 const STRETCH_MIN: Duration = Duration::from_millis(10);
 /// The highest number of stretches into which the time of a run is cut, before everything else is tried again.
@@ -46,13 +43,7 @@ pub struct Shrunk {
 impl Shrunk {
     /// Returns the original run, of which nothing has been removed yet.
     pub fn nothing_yet(scenario: &Scenario, violation: &Violation) -> Shrunk {
-        Shrunk {
-            scenario: scenario.clone(),
-            violation: violation.clone(),
-            tries: 0,
-            smaller: 0,
-            cut_short: false,
-        }
+        Shrunk { scenario: scenario.clone(), violation: violation.clone(), tries: 0, smaller: 0, cut_short: false }
     }
 }
 
@@ -125,9 +116,7 @@ impl Search<'_> {
     /// Ends the run soon after its violation, or soon after the first call that the violation is about.
     fn shorten(&mut self) {
         let since = self.best.violation.since;
-        let early = since
-            .into_iter()
-            .flat_map(|since| AFTER_CALLS.map(|after| since + after));
+        let early = since.into_iter().flat_map(|since| AFTER_CALLS.map(|after| since + after));
         for end in early.chain([self.best.violation.at + AFTER]) {
             if end.0 < self.duration() && self.try_it(self.best.scenario.until(end)) {
                 return;
@@ -166,20 +155,13 @@ impl Search<'_> {
             smaller.settings.spares = smaller.settings.spares.saturating_sub(1);
             smaller.settings.priorities.retain(|(node, _)| *node <= last);
             for fault in &mut smaller.faults {
-                if let FaultSpec::ChangeMembers {
-                    voters,
-                    learners,
-                    removed,
-                } = &mut fault.what
-                {
+                if let FaultSpec::ChangeMembers { voters, learners, removed } = &mut fault.what {
                     for set in [voters, learners, removed] {
                         *set &= (1 << last.0) - 1;
                     }
                 }
             }
-            smaller
-                .faults
-                .retain(|fault| fault.what.profile().nodes.iter().all(|node| *node <= last));
+            smaller.faults.retain(|fault| fault.what.profile().nodes.iter().all(|node| *node <= last));
             if !self.try_it(smaller) {
                 return;
             }
@@ -302,18 +284,8 @@ impl Scenario {
 
     /// Returns the size for a reader: nodes, faults, operations and seconds.
     pub fn size(&self) -> (u8, usize, usize, f64) {
-        let Scenario {
-            settings,
-            faults,
-            operations,
-            ..
-        } = self;
+        let Scenario { settings, faults, operations, .. } = self;
         let operations: &[(Instant, u16, Operation)] = operations;
-        (
-            settings.nodes,
-            faults.len(),
-            operations.len(),
-            settings.duration.0 as f64 / 1e6,
-        )
+        (settings.nodes, faults.len(), operations.len(), settings.duration.0 as f64 / 1e6)
     }
 }

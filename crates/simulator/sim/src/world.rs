@@ -237,11 +237,7 @@ impl<'a> World<'a> {
     fn create(scenario: &'a Scenario, watched: bool) -> Result<World<'a>, Violation> {
         let mut world = World::without_nodes(Cow::Borrowed(scenario), 0);
         let checker = world.checker.insert(Checker::new(scenario.settings.nodes));
-        if scenario
-            .faults
-            .iter()
-            .any(|fault| matches!(fault.what, FaultSpec::Rejoin { .. }))
-        {
+        if scenario.faults.iter().any(|fault| matches!(fault.what, FaultSpec::Rejoin { .. })) {
             checker.expect_old_snapshots();
         }
         world.reported = watched.then(Vec::new);
@@ -259,9 +255,7 @@ impl<'a> World<'a> {
     /// Creates a world in which no node runs yet. `clients_from` is the number of the first client.
     fn without_nodes(scenario: Cow<'a, Scenario>, clients_from: u16) -> World<'a> {
         let settings = &scenario.settings;
-        let Settings {
-            seed, nodes, clients, ..
-        } = *settings;
+        let Settings { seed, nodes, clients, .. } = *settings;
         let members: Vec<NodeId> = (1..=nodes).map(NodeId).collect();
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         random.set_stream(WORLD_STREAM);
@@ -412,11 +406,7 @@ impl<'a> World<'a> {
                 continue;
             };
             let view = node.view();
-            for word in [
-                view.term.0,
-                view.voted_for.map_or(0, |vote| u64::from(vote.0)),
-                view.last_index().0,
-            ] {
+            for word in [view.term.0, view.voted_for.map_or(0, |vote| u64::from(vote.0)), view.last_index().0] {
                 hash.word(word);
             }
             for word in [view.commit_index.0, view.last_applied.0, node.queues().digest()] {
@@ -459,10 +449,7 @@ impl<'a> World<'a> {
                 && [view.last_index(), view.commit_index, view.last_applied] == [end; 3]
                 && !view.is_rejoining
         };
-        let mut members = self
-            .slots
-            .iter()
-            .filter(|slot| !slot.lost && leader.configuration.member(slot.id).is_some());
+        let mut members = self.slots.iter().filter(|slot| !slot.lost && leader.configuration.member(slot.id).is_some());
         !leader.configuration.is_changing()
             && leader.transfer_to.is_none()
             && members.all(|slot| slot.node.as_ref().is_some_and(agrees))
@@ -510,14 +497,7 @@ impl<'a> World<'a> {
 
     /// Gives an operation to a client, which carries it out after those that it already has.
     pub(crate) fn submit(&mut self, client: u16, operation: ftqueue::Operation) {
-        self.order(
-            client,
-            crate::clients::Order {
-                operation,
-                label: None,
-                ticket: None,
-            },
-        );
+        self.order(client, crate::clients::Order { operation, label: None, ticket: None });
     }
 
     fn order(&mut self, client: u16, order: crate::clients::Order) {

@@ -112,11 +112,7 @@ pub enum Alteration {
 impl fmt::Display for Alteration {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Alteration::NextIndex {
-                leader,
-                follower,
-                index,
-            } => {
+            Alteration::NextIndex { leader, follower, index } => {
                 write!(f, "set the nextIndex of {leader} for {follower} to {index}")
             }
             Alteration::CutLog(node, LogIndex::ZERO) => write!(f, "cut off the whole log of {node}"),

@@ -81,10 +81,7 @@ impl NodeWatch {
             applied: (known.applied != view.last_applied).then(|| (view.last_applied, node.queues().digest())),
             forgets_vote: view.voted_for.is_none() && known.voted_in == Some((node.boot_number(), view.term)),
         };
-        (known.applied, known.voted_in) = (
-            view.last_applied,
-            view.voted_for.map(|_| (node.boot_number(), view.term)),
-        );
+        (known.applied, known.voted_in) = (view.last_applied, view.voted_for.map(|_| (node.boot_number(), view.term)));
         known.terms.truncate(kept);
         known.terms.extend(new.iter().map(|entry| entry.term));
         (known.role, known.snapshot, known.commit) = (Some((view.role, view.term)), snapshot, Some(view.commit_index));

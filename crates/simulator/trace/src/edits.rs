@@ -70,9 +70,7 @@ pub fn text(edit: &Edit) -> String {
 /// Returns the body of an edit with values in place of its arguments: `1 >= 1`.
 pub fn with_values(edit: &Edit, values: &[u64]) -> String {
     let arguments = edit.line().arguments();
-    body(edit, &|position| {
-        value(arguments[position].1, values.get(position).copied().unwrap_or(0))
-    })
+    body(edit, &|position| value(arguments[position].1, values.get(position).copied().unwrap_or(0)))
 }
 
 /// Returns the label of a run with these edits; `None` if there are none.
@@ -86,11 +84,7 @@ struct Part(String, Binding);
 
 impl Part {
     fn enclosed_if(self, needs_parentheses: impl Fn(Binding) -> bool) -> String {
-        if needs_parentheses(self.1) {
-            ["(", &self.0, ")"].concat()
-        } else {
-            self.0
-        }
+        if needs_parentheses(self.1) { ["(", &self.0, ")"].concat() } else { self.0 }
     }
 }
 
@@ -102,10 +96,7 @@ fn body(edit: &Edit, argument: &dyn Fn(usize) -> String) -> String {
             EditOperation::Number(number) => Part(number.to_string(), Binding::Whole),
             EditOperation::Bool(is_true) => Part(is_true.to_string(), Binding::Whole),
             EditOperation::Argument(position) => Part(argument(position.into()), Binding::Whole),
-            EditOperation::Not => Part(
-                ["!", &pop().enclosed_if(|own| own < Binding::Not)].concat(),
-                Binding::Not,
-            ),
+            EditOperation::Not => Part(["!", &pop().enclosed_if(|own| own < Binding::Not)].concat(), Binding::Not),
             EditOperation::Binary(operator) => {
                 let (right, left) = (pop(), pop());
                 joined(left, operator, right)

@@ -149,11 +149,9 @@ impl fmt::Display for RunEventKind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             RunEventKind::Reported { node, event } => write!(f, "{node}  {event}"),
-            RunEventKind::Started { node, recovery, .. } => write!(
-                f,
-                "{node}  started: {}, log up to {}",
-                recovery.hard_state.term, recovery.last_index
-            ),
+            RunEventKind::Started { node, recovery, .. } => {
+                write!(f, "{node}  started: {}, log up to {}", recovery.hard_state.term, recovery.last_index)
+            }
             RunEventKind::Crashed { node } => write!(f, "{node}  crashed"),
             RunEventKind::Lost { node } => write!(f, "{node}  refused to start, or its disk was wiped"),
             RunEventKind::Recovered { source } => write!(f, "the cluster is recovered from the log of {source}"),
@@ -162,29 +160,19 @@ impl fmt::Display for RunEventKind {
             RunEventKind::Invoked { client, operation, .. } => {
                 write!(f, "client {client}  calls: {}", operation.short())
             }
-            RunEventKind::Returned {
-                client,
-                result: Ok(answer),
-                ..
-            } => write!(f, "client {client}  receives: {answer}"),
-            RunEventKind::Returned {
-                client,
-                result: Err(error),
-                ..
-            } => write!(f, "client {client}  receives: {error}"),
+            RunEventKind::Returned { client, result: Ok(answer), .. } => {
+                write!(f, "client {client}  receives: {answer}")
+            }
+            RunEventKind::Returned { client, result: Err(error), .. } => {
+                write!(f, "client {client}  receives: {error}")
+            }
             RunEventKind::GaveUp { client, .. } => write!(f, "client {client}  gives up waiting"),
             RunEventKind::Violated { text } => f.write_str(text),
             RunEventKind::Changed { node, .. } => write!(f, "{node}"),
             RunEventKind::State { node, state } => {
                 let role = if state.leads { "leads" } else { "is in" };
-                let vote = state
-                    .voted_for
-                    .map_or("no vote".to_owned(), |id| format!("a vote for {id}"));
-                write!(
-                    f,
-                    "{node}  {role} {}, with {vote} and a log up to {}",
-                    state.term, state.last_index
-                )
+                let vote = state.voted_for.map_or("no vote".to_owned(), |id| format!("a vote for {id}"));
+                write!(f, "{node}  {role} {}, with {vote} and a log up to {}", state.term, state.last_index)
             }
         }
     }

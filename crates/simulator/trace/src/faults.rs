@@ -18,24 +18,15 @@ pub struct Faults {
 impl Faults {
     /// Starts without faults. The first one gets the number `next`.
     pub fn from(next: usize) -> Faults {
-        Faults {
-            next,
-            ..Faults::default()
-        }
+        Faults { next, ..Faults::default() }
     }
 
     /// Returns the faults of a run that continues from this one, at an instant when the faults with the numbers `open`
     /// had not ended. New faults of that run get `next` or higher numbers.
     #[must_use]
     pub fn continued(&self, open: impl IntoIterator<Item = usize>, next: usize) -> Faults {
-        let open = open
-            .into_iter()
-            .filter_map(|number| Some((self.begun.get(&number)?.clone(), number)));
-        Faults {
-            open: open.collect(),
-            begun: self.begun.clone(),
-            next: self.next.max(next),
-        }
+        let open = open.into_iter().filter_map(|number| Some((self.begun.get(&number)?.clone(), number)));
+        Faults { open: open.collect(), begun: self.begun.clone(), next: self.next.max(next) }
     }
 
     /// Returns the subject of a fault that began in this run or in a run that it continues from.

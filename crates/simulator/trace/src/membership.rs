@@ -45,10 +45,7 @@ impl Membership {
     /// Returns the membership of node `id` after one of its events, if that changes it.
     pub fn follow(&self, id: NodeId, event: &Event) -> Option<Membership> {
         let Event::Membership(event) = event else { return None };
-        let rejoining = |is_rejoining| Membership {
-            is_rejoining,
-            ..self.clone()
-        };
+        let rejoining = |is_rejoining| Membership { is_rejoining, ..self.clone() };
         let next = match event {
             MembershipEvent::ConfigurationAdopted { configuration, .. } => {
                 Membership::new(id, configuration, self.is_rejoining)

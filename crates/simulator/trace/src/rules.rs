@@ -103,9 +103,5 @@ pub fn feature_title(feature: Feature) -> &'static str {
 pub(crate) fn describe_features(features: Features) -> String {
     let off = Feature::ALL.iter().filter(|feature| !features.has(**feature));
     let off: Vec<String> = off.map(|feature| format!("“{}”", feature_title(*feature))).collect();
-    if off.is_empty() {
-        "use all extensions".to_owned()
-    } else {
-        format!("run without {}", off.join(", "))
-    }
+    if off.is_empty() { "use all extensions".to_owned() } else { format!("run without {}", off.join(", ")) }
 }

@@ -256,8 +256,7 @@ impl Tape {
             TapeSegment::Ended { at } => self.end(id, boot, at),
             TapeSegment::Down { at, starts_as } => {
                 if let Some(state) = &starts_as {
-                    self.ablations
-                        .note_edits(at, &Node::load(state).map_err(BeginError::State)?);
+                    self.ablations.note_edits(at, &Node::load(state).map_err(BeginError::State)?);
                     self.add_slots(id, at);
                 }
                 self.change_disk(id, boot, at, starts_as.as_deref());
@@ -296,11 +295,7 @@ impl Tape {
         self.ablations.observe(at, incarnation.head());
         slot.current += usize::from(incarnation.is_over());
         self.reached = self.reached.max(at);
-        Some(Turn {
-            node: slot.id,
-            at,
-            what,
-        })
+        Some(Turn { node: slot.id, at, what })
     }
 
     /// Begins the first incarnation of every member that has one, whatever its time. From now on, no member waits for
@@ -317,20 +312,14 @@ impl Tape {
             let what = incarnation.replay_next(&mut self.store, events);
             self.ablations.observe(at, incarnation.head());
             self.reached = self.reached.max(at);
-            turns.push(Turn {
-                node: slot.id,
-                at,
-                what,
-            });
+            turns.push(Turn { node: slot.id, at, what });
         }
         turns
     }
 
     /// Reports whether the tape has segments of every node with which it began.
     pub fn is_complete(&self) -> bool {
-        self.slots
-            .iter()
-            .all(|slot| slot.added.is_some() || slot.has_segments())
+        self.slots.iter().all(|slot| slot.added.is_some() || slot.has_segments())
     }
 
     /// Reports whether the member's next input is a message that its sender has not sent yet on this tape.
@@ -355,11 +344,7 @@ impl Tape {
                 Some(last) => last.boot() < message.boot,
                 // If it was down at first, the message can be from a start that has not arrived yet. Boot 0 is an unknown one.
                 None => {
-                    !self.is_started
-                        || sender
-                            .changes
-                            .last()
-                            .is_some_and(|disk| (1..message.boot).contains(&disk.boot))
+                    !self.is_started || sender.changes.last().is_some_and(|disk| (1..message.boot).contains(&disk.boot))
                 }
             },
         }
@@ -426,10 +411,7 @@ impl Tape {
             let node = slot.latest_incarnation(at).and_then(|latest| latest.node_at(at));
             (slot.id, node)
         };
-        ClusterAt {
-            at,
-            nodes: self.slots_at(at).map(node).collect(),
-        }
+        ClusterAt { at, nodes: self.slots_at(at).map(node).collect() }
     }
 
     /// Returns the part of the tape between two instants, member by member, as segments for another tape. It begins
@@ -491,9 +473,7 @@ impl Tape {
     /// Returns the recorded past of one node, oldest first, to follow it step by step.
     pub fn stretches(&self, id: NodeId) -> impl Iterator<Item = Stretch<'_>> {
         let slots = self.slots.iter().filter(move |slot| slot.id == id);
-        slots
-            .flat_map(|slot| &slot.incarnations)
-            .flat_map(Incarnation::stretches)
+        slots.flat_map(|slot| &slot.incarnations).flat_map(Incarnation::stretches)
     }
 
     /// Returns how many steps of an incarnation are replayed.
@@ -520,11 +500,7 @@ impl Tape {
             };
             incarnation.arriving_after(at, |from, bytes| {
                 if node::codec::decode_envelope(bytes).is_ok_and(|envelope| envelope.sent_at <= at) {
-                    frames.push(InFlightFrame {
-                        from,
-                        to: slot.id,
-                        bytes: bytes.to_vec(),
-                    });
+                    frames.push(InFlightFrame { from, to: slot.id, bytes: bytes.to_vec() });
                 }
             });
         }
@@ -582,9 +558,9 @@ impl ClusterAt {
             [u64::from(id.0), print]
         });
         words.fold(0xcbf2_9ce4_8422_2325, |hash, word| {
-            word.to_le_bytes().into_iter().fold(hash, |hash, byte| {
-                (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3)
-            })
+            word.to_le_bytes()
+                .into_iter()
+                .fold(hash, |hash, byte| (hash ^ u64::from(byte)).wrapping_mul(0x100_0000_01b3))
         })
     }
 }

@@ -12,10 +12,7 @@ fn exported(format: Format, events: &[(u64, RunEventKind)]) -> String {
     let mut out = Vec::new();
     let mut exporter = format.exporter(&mut out);
     for (at, what) in events {
-        let event = RunEvent {
-            at: Instant(*at),
-            what: what.clone(),
-        };
+        let event = RunEvent { at: Instant(*at), what: what.clone() };
         exporter.write_event(&event).unwrap();
     }
     exporter.finish().unwrap();
@@ -24,67 +21,32 @@ fn exported(format: Format, events: &[(u64, RunEventKind)]) -> String {
 }
 
 fn reported_event(node: u8, event: NodeEvent) -> RunEventKind {
-    RunEventKind::Reported {
-        node: NodeId(node),
-        event,
-    }
+    RunEventKind::Reported { node: NodeId(node), event }
 }
 
 fn message(number: u64) -> MessageId {
-    MessageId {
-        from: NodeId(1),
-        boot: 1,
-        number,
-    }
+    MessageId { from: NodeId(1), boot: 1, number }
 }
 
 fn sent(number: u64, to: u8, fate: Fate) -> RunEventKind {
-    let summary = MessageSummary::Heartbeat {
-        term: Term(1),
-        prev_log_index: LogIndex(1),
-        leader_commit: LogIndex(1),
-    };
-    reported_event(
-        1,
-        NodeEvent::Sent {
-            message: message(number),
-            to: NodeId(to),
-            summary,
-            fate,
-        },
-    )
+    let summary = MessageSummary::Heartbeat { term: Term(1), prev_log_index: LogIndex(1), leader_commit: LogIndex(1) };
+    reported_event(1, NodeEvent::Sent { message: message(number), to: NodeId(to), summary, fate })
 }
 
 fn arrives(at_us: u64) -> Fate {
-    Fate::Arrives {
-        at_us,
-        again_at_us: None,
-    }
+    Fate::Arrives { at_us, again_at_us: None }
 }
 
 fn received(node: u8, number: u64) -> RunEventKind {
-    reported_event(
-        node,
-        NodeEvent::Received {
-            message: message(number),
-        },
-    )
+    reported_event(node, NodeEvent::Received { message: message(number) })
 }
 
 fn invoked(client: u16, call: u64, operation: Operation) -> RunEventKind {
-    RunEventKind::Invoked {
-        client,
-        call: CallNumber(call),
-        operation,
-    }
+    RunEventKind::Invoked { client, call: CallNumber(call), operation }
 }
 
 fn returned(client: u16, call: u64, result: Result<Answer, QueueError>) -> RunEventKind {
-    RunEventKind::Returned {
-        client,
-        call: CallNumber(call),
-        result,
-    }
+    RunEventKind::Returned { client, call: CallNumber(call), result }
 }
 
 const ODD: &str =
@@ -93,22 +55,12 @@ const ODD: &str =
 #[test]
 fn every_format_keeps_unusual_text_in_one_line() {
     let odd = [
-        (
-            1,
-            RunEventKind::FaultBegan {
-                fault: 1,
-                text: ODD.to_owned(),
-            },
-        ),
+        (1, RunEventKind::FaultBegan { fault: 1, text: ODD.to_owned() }),
         (
             2,
             reported_event(
                 1,
-                NodeEvent::Dropped {
-                    message: None,
-                    from: NodeId(2),
-                    why: DropReason::BadFrame(ODD.to_owned()),
-                },
+                NodeEvent::Dropped { message: None, from: NodeId(2), why: DropReason::BadFrame(ODD.to_owned()) },
             ),
         ),
         (3, RunEventKind::FaultEnded { fault: 1 }),
@@ -120,33 +72,19 @@ fn every_format_keeps_unusual_text_in_one_line() {
     assert_eq!(last["text"], ODD);
 
     let shiviz = exported(Format::Shiviz, &odd);
-    assert!(
-        shiviz.starts_with("Node1 {\"Node1\": 1}\nDropped a message"),
-        "{shiviz}"
-    );
-    assert_eq!(
-        shiviz.split(['\n', '\r', '\u{2028}', '\u{2029}']).count(),
-        3,
-        "{shiviz}"
-    );
+    assert!(shiviz.starts_with("Node1 {\"Node1\": 1}\nDropped a message"), "{shiviz}");
+    assert_eq!(shiviz.split(['\n', '\r', '\u{2028}', '\u{2029}']).count(), 3, "{shiviz}");
 
     let chrome: Value = serde_json::from_str(&exported(Format::Chrome, &odd)).unwrap();
     let names = chrome["traceEvents"].as_array().unwrap().iter();
     let names: Vec<&str> = names.map(|event| event["name"].as_str().unwrap()).collect();
-    assert_eq!(
-        names.iter().filter(|name| name.contains("ü→🦀")).count(),
-        3,
-        "{names:?}"
-    );
+    assert_eq!(names.iter().filter(|name| name.contains("ü→🦀")).count(), 3, "{names:?}");
     assert!(!names.iter().any(|name| name.contains(char::is_control)), "{names:?}");
 }
 
 #[test]
 fn large_numbers_keep_every_digit() {
-    let push = Operation::Write(Write::Push {
-        qid: QueueId(1),
-        item: i64::MIN,
-    });
+    let push = Operation::Write(Write::Push { qid: QueueId(1), item: i64::MIN });
     let great = [
         (1, invoked(0, 1, push)),
         (2, returned(0, 1, Ok(Answer::Pushed))),
@@ -158,23 +96,11 @@ fn large_numbers_keep_every_digit() {
                 1,
                 NodeEvent::Replied {
                     request: RequestId((1 << 53) - 1),
-                    reply: Reply::SessionOpened(SessionId {
-                        index: 1,
-                        nonce: u64::MAX,
-                    }),
+                    reply: Reply::SessionOpened(SessionId { index: 1, nonce: u64::MAX }),
                 },
             ),
         ),
-        (
-            6,
-            reported_event(
-                1,
-                NodeEvent::Requested {
-                    request: RequestId(1 << 53),
-                    operation: None,
-                },
-            ),
-        ),
+        (6, reported_event(1, NodeEvent::Requested { request: RequestId(1 << 53), operation: None })),
     ];
     let lines = exported(Format::JsonLines, &great);
     for exact in [
@@ -200,13 +126,7 @@ fn a_call_whose_number_is_used_again_keeps_its_process() {
             (2, invoked(0, 1, create(2))),
             (3, returned(0, 1, Err(QueueError::LabelOutOfRange))),
             (4, invoked(0, 2, create(3))),
-            (
-                5,
-                RunEventKind::GaveUp {
-                    client: 0,
-                    call: CallNumber(2),
-                },
-            ),
+            (5, RunEventKind::GaveUp { client: 0, call: CallNumber(2) }),
             (6, invoked(0, 3, create(4))),
         ],
     );
@@ -243,13 +163,9 @@ fn a_refusal_of_the_queues_is_an_answer() {
 fn slices(chrome: &str, thread: &str) -> Vec<(u64, u64, String)> {
     let trace: Value = serde_json::from_str(chrome).unwrap();
     let events = trace["traceEvents"].as_array().unwrap();
-    let named = events
-        .iter()
-        .find(|event| event["name"] == "thread_name" && event["args"]["name"] == thread);
+    let named = events.iter().find(|event| event["name"] == "thread_name" && event["args"]["name"] == thread);
     let thread = &named.unwrap_or_else(|| panic!("no {thread}"))["tid"];
-    let slices = events
-        .iter()
-        .filter(|event| event["ph"] == "X" && event["tid"] == *thread);
+    let slices = events.iter().filter(|event| event["ph"] == "X" && event["tid"] == *thread);
     let slice = |event: &Value| {
         let (from, lasts) = (event["ts"].as_u64().unwrap(), event["dur"].as_u64().unwrap());
         (from, from + lasts, event["name"].as_str().unwrap().to_owned())
@@ -290,19 +206,13 @@ fn messages_that_are_never_received_end_on_a_separate_track() {
         let slices = slices(&chrome, thread);
         slices.into_iter().map(|(from, _, name)| (from, name))
     };
-    let heartbeat = MessageSummary::Heartbeat {
-        term: Term(1),
-        prev_log_index: LogIndex(1),
-        leader_commit: LogIndex(1),
-    };
+    let heartbeat =
+        MessageSummary::Heartbeat { term: Term(1), prev_log_index: LogIndex(1), leader_commit: LogIndex(1) };
     let not_received = format!("not received: {heartbeat}");
     // One message was waiting when the node crashed; one had not arrived when the run ended.
     assert!(ends("Node 2, messages not received").eq([(20, not_received.clone()), (50, not_received)]));
     assert!(ends("Node 2, messages").eq([(30, heartbeat.to_string())]));
-    assert_eq!(
-        ends("Node 1, messages").nth(1),
-        Some((11, format!("lost on the way: {heartbeat}")))
-    );
+    assert_eq!(ends("Node 1, messages").nth(1), Some((11, format!("lost on the way: {heartbeat}"))));
     let marks = |ph: &str| chrome.matches(&format!("\"ph\":\"{ph}\"")).count();
     assert_eq!((marks("s"), marks("f")), (3, 3));
 }
@@ -310,10 +220,7 @@ fn messages_that_are_never_received_end_on_a_separate_track() {
 /// Faults and calls that overlap, or use a number again, get lanes of their own. A free lane is used again.
 #[test]
 fn overlapping_faults_and_calls_have_separate_lanes() {
-    let began = |fault, text: &str| RunEventKind::FaultBegan {
-        fault,
-        text: text.to_owned(),
-    };
+    let began = |fault, text: &str| RunEventKind::FaultBegan { fault, text: text.to_owned() };
     let top = Operation::Read(Read::Top { qid: QueueId(1) });
     let chrome = exported(
         Format::Chrome,

@@ -85,11 +85,7 @@ impl Case {
     /// Returns all cases of the benchmark.
     pub fn all() -> impl Iterator<Item = Case> {
         [3, 5].into_iter().flat_map(|nodes| {
-            [1, 64, 256].map(|batch| Case {
-                nodes,
-                batch,
-                operations: (batch * ROUNDS).min(OPERATIONS_MAX),
-            })
+            [1, 64, 256].map(|batch| Case { nodes, batch, operations: (batch * ROUNDS).min(OPERATIONS_MAX) })
         })
     }
 }
@@ -123,11 +119,7 @@ pub fn measure(case: Case, cores: &[Core], is_stopped: impl Fn() -> bool) -> Res
         per_second: sum.operations as f64 / sum.took.as_secs_f64(),
         messages_per_operation: sum.messages as f64 / sum.operations as f64,
     };
-    Ok(Some(Cell {
-        case,
-        cores: sums.iter().map(figures).collect(),
-        state_hash,
-    }))
+    Ok(Some(Cell { case, cores: sums.iter().map(figures).collect(), state_hash }))
 }
 
 /// Measures one turn, and adds it to `sum`.

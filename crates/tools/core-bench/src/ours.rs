@@ -59,43 +59,21 @@ impl<const IS_BARE: bool> crate::harness::MeasuredCluster for OurCluster<IS_BARE
             settings.compact_after = KEPT_ENTRIES;
             settings.empty_disk = EmptyDisk::New;
             settings.reports_events = !IS_BARE;
-            let raft = Raft::new(
-                settings,
-                Recovered::default(),
-                Queues::default(),
-                Instant(0),
-                &mut outbox,
-            );
+            let raft = Raft::new(settings, Recovered::default(), Queues::default(), Instant(0), &mut outbox);
             let raft = raft.expect("the settings are sound");
-            Node {
-                id,
-                raft,
-                disk: Vec::new(),
-                inbox: Vec::new(),
-            }
+            Node { id, raft, disk: Vec::new(), inbox: Vec::new() }
         };
         let nodes = members.iter().map(|id| node(*id)).collect();
-        let mut cluster = OurCluster {
-            nodes,
-            leader: 0,
-            tickets: 0,
-            messages: 0,
-            outbox,
-        };
+        let mut cluster = OurCluster { nodes, leader: 0, tickets: 0, messages: 0, outbox };
         // The node whose timer expires first becomes the leader, because messages need no time.
-        let first = (0..cluster.nodes.len())
-            .min_by_key(|position| cluster.nodes[*position].raft.deadline())
-            .unwrap_or(0);
+        let first =
+            (0..cluster.nodes.len()).min_by_key(|position| cluster.nodes[*position].raft.deadline()).unwrap_or(0);
         let at = cluster.nodes[first].raft.deadline();
         let node = &mut cluster.nodes[first];
         node.raft.take(at, Input::Tick, &mut cluster.outbox);
         cluster.settle(first);
         cluster.run();
-        assert_eq!(
-            cluster.nodes[first].raft.view().role,
-            Role::Leader,
-            "there was no other candidate"
-        );
+        assert_eq!(cluster.nodes[first].raft.view().role, Role::Leader, "there was no other candidate");
         cluster.leader = first;
         cluster
     }
@@ -106,10 +84,7 @@ impl<const IS_BARE: bool> crate::harness::MeasuredCluster for OurCluster<IS_BARE
             self.tickets += 1;
             leader.raft.take(
                 Instant(0),
-                Input::Propose {
-                    ticket: Ticket(self.tickets),
-                    command: *proposal,
-                },
+                Input::Propose { ticket: Ticket(self.tickets), command: *proposal },
                 &mut self.outbox,
             );
         }
@@ -124,10 +99,7 @@ impl<const IS_BARE: bool> crate::harness::MeasuredCluster for OurCluster<IS_BARE
     }
 
     fn digests(&self) -> Vec<u64> {
-        self.nodes
-            .iter()
-            .map(|node| node.raft.view().machine.digest())
-            .collect()
+        self.nodes.iter().map(|node| node.raft.view().machine.digest()).collect()
     }
 }
 
@@ -144,8 +116,7 @@ impl<const IS_BARE: bool> OurCluster<IS_BARE> {
                 }
                 idle = false;
                 for (from, message) in node.inbox.drain(..) {
-                    node.raft
-                        .take(Instant(0), Input::Receive { from, message }, &mut self.outbox);
+                    node.raft.take(Instant(0), Input::Receive { from, message }, &mut self.outbox);
                 }
                 self.settle(position);
             }
@@ -195,9 +166,6 @@ impl<const IS_BARE: bool> OurCluster<IS_BARE> {
             self.settle(self.leader);
             self.run();
         }
-        assert!(
-            !self.nodes.iter().any(|node| behind(node, committed)),
-            "every node has applied what was committed"
-        );
+        assert!(!self.nodes.iter().any(|node| behind(node, committed)), "every node has applied what was committed");
     }
 }

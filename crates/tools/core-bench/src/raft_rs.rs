@@ -39,45 +39,22 @@ impl crate::harness::MeasuredCluster for RaftRsCluster {
             };
             let storage = MemStorage::new_with_conf_state((members.clone(), Vec::new()));
             let raft = RawNode::new(&config, storage, &logger).expect("the configuration is sound");
-            Node {
-                raft,
-                queues: Queues::default(),
-                applied: 0,
-                dropped: 0,
-                inbox: Vec::new(),
-            }
+            Node { raft, queues: Queues::default(), applied: 0, dropped: 0, inbox: Vec::new() }
         };
-        let mut cluster = RaftRsCluster {
-            nodes: members.iter().map(node).collect(),
-            messages: 0,
-            outbox: Vec::new(),
-        };
-        cluster.nodes[0]
-            .raft
-            .campaign()
-            .expect("a follower can become a candidate");
+        let mut cluster = RaftRsCluster { nodes: members.iter().map(node).collect(), messages: 0, outbox: Vec::new() };
+        cluster.nodes[0].raft.campaign().expect("a follower can become a candidate");
         cluster.run();
-        assert_eq!(
-            cluster.nodes[0].raft.raft.state,
-            StateRole::Leader,
-            "there was no other candidate"
-        );
+        assert_eq!(cluster.nodes[0].raft.raft.state, StateRole::Leader, "there was no other candidate");
         cluster
     }
 
     fn commit(&mut self, proposals: &[Proposal]) {
         for proposal in proposals {
-            self.nodes[0]
-                .raft
-                .propose(Vec::new(), proposal.to_vec())
-                .expect("the leader accepts proposals");
+            self.nodes[0].raft.propose(Vec::new(), proposal.to_vec()).expect("the leader accepts proposals");
         }
         self.run();
         let applied = self.nodes[0].applied;
-        assert!(
-            self.nodes.iter().all(|node| node.applied == applied),
-            "every node has applied what was committed"
-        );
+        assert!(self.nodes.iter().all(|node| node.applied == applied), "every node has applied what was committed");
     }
 
     fn messages(&self) -> u64 {
@@ -98,9 +75,7 @@ impl RaftRsCluster {
             for position in 0..self.nodes.len() {
                 let node = &mut self.nodes[position];
                 for message in node.inbox.drain(..) {
-                    node.raft
-                        .step(message)
-                        .expect("a message of a correct peer is accepted");
+                    node.raft.step(message).expect("a message of a correct peer is accepted");
                 }
                 while node.raft.has_ready() {
                     idle = false;

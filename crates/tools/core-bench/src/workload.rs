@@ -17,17 +17,8 @@ impl Default for Queues {
     fn default() -> Queues {
         let mut queues = FtQueue::default();
         queues.apply(SESSION.index, &Command::OpenSession { nonce: 0 });
-        let write = Write::CreateQueue {
-            label: ftqueue::Label(7),
-        };
-        queues.apply(
-            2,
-            &Command::Write {
-                session: SESSION,
-                sequence: Sequence(1),
-                write,
-            },
-        );
+        let write = Write::CreateQueue { label: ftqueue::Label(7) };
+        queues.apply(2, &Command::Write { session: SESSION, sequence: Sequence(1), write });
         Queues(queues)
     }
 }
@@ -38,19 +29,8 @@ impl Queues {
     pub fn apply(&mut self, proposal: &Proposal) {
         let number = u64::from_le_bytes(proposal[..8].try_into().unwrap_or_default());
         let item = i64::from_le_bytes(proposal[8..].try_into().unwrap_or_default());
-        let write = if item < 0 {
-            Write::Pop { qid: QUEUE }
-        } else {
-            Write::Push { qid: QUEUE, item }
-        };
-        self.0.apply(
-            number + 2,
-            &Command::Write {
-                session: SESSION,
-                sequence: Sequence(number + 1),
-                write,
-            },
-        );
+        let write = if item < 0 { Write::Pop { qid: QUEUE } } else { Write::Push { qid: QUEUE, item } };
+        self.0.apply(number + 2, &Command::Write { session: SESSION, sequence: Sequence(number + 1), write });
     }
 
     /// Returns a hash of the queues.

@@ -192,11 +192,7 @@ impl CrashDisk {
     /// Reads from a file. Returns the number of bytes that were read.
     pub fn read(&self, file: &str, at: usize, into: &mut [u8]) -> usize {
         let state = self.state();
-        let there = state
-            .files
-            .get(file)
-            .and_then(|bytes| bytes.get(at..))
-            .unwrap_or_default();
+        let there = state.files.get(file).and_then(|bytes| bytes.get(at..)).unwrap_or_default();
         let count = there.len().min(into.len());
         into[..count].copy_from_slice(&there[..count]);
         count
@@ -237,10 +233,7 @@ impl CrashDisk {
     /// Replaces all files by those of another disk, and clears the history.
     pub fn become_like(&self, other: &CrashDisk) {
         let files = other.state().files.clone();
-        *self.state() = State {
-            files,
-            ..State::default()
-        };
+        *self.state() = State { files, ..State::default() };
     }
 
     /// Returns a disk as it may be found after a power failure at the end of `steps`. For each block and each name that was changed and not
@@ -280,10 +273,7 @@ impl CrashDisk {
                 _ => {}
             }
         }
-        CrashDisk(Arc::new(Mutex::new(State {
-            files,
-            ..State::default()
-        })))
+        CrashDisk(Arc::new(Mutex::new(State { files, ..State::default() })))
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

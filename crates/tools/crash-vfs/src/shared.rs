@@ -57,11 +57,7 @@ pub(crate) struct Share {
 
 impl Share {
     pub(crate) fn new(all: Arc<Mutex<Shared>>) -> Share {
-        Share {
-            all,
-            file: Hold::None,
-            locks: [Hold::None; LOCKS],
-        }
+        Share { all, file: Hold::None, locks: [Hold::None; LOCKS] }
     }
 
     /// Changes the lock of the file. Returns false if another connection prevents this.

@@ -44,20 +44,14 @@ impl Change<'_> {
 
 impl Default for Tree {
     fn default() -> Tree {
-        Tree {
-            data: vec![Vec::new()],
-            names: BTreeMap::new(),
-        }
+        Tree { data: vec![Vec::new()], names: BTreeMap::new() }
     }
 }
 
 impl Tree {
     /// Returns a tree with the same inodes, without their names and data.
     pub(crate) fn emptied(&self) -> Tree {
-        Tree {
-            data: vec![Vec::new(); self.data.len()],
-            names: BTreeMap::new(),
-        }
+        Tree { data: vec![Vec::new(); self.data.len()], names: BTreeMap::new() }
     }
 
     /// Returns the bytes of a file.

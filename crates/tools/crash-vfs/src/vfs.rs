@@ -161,11 +161,7 @@ unsafe extern "C" fn read(file: *mut ffi::sqlite3_file, into: *mut c_void, count
     let (into, (disk, name)) = unsafe { (slice::from_raw_parts_mut(into.cast::<u8>(), count as usize), of(file)) };
     let read = disk.read(name, at as usize, into);
     into[read..].fill(0);
-    if read == into.len() {
-        ffi::SQLITE_OK
-    } else {
-        ffi::SQLITE_IOERR_SHORT_READ
-    }
+    if read == into.len() { ffi::SQLITE_OK } else { ffi::SQLITE_IOERR_SHORT_READ }
 }
 
 unsafe extern "C" fn write(file: *mut ffi::sqlite3_file, bytes: *const c_void, count: c_int, at: i64) -> c_int {

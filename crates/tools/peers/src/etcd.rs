@@ -75,10 +75,7 @@ async fn client(connection: SendRequest<Bytes>, request: Request<()>, until: Ins
 
 /// Returns the body of a request: a byte for "not compressed", the length of the message, and the message.
 fn body() -> Bytes {
-    let put = Put {
-        key: b"items".to_vec(),
-        value: b"42".to_vec(),
-    };
+    let put = Put { key: b"items".to_vec(), value: b"42".to_vec() };
     let mut body = vec![0];
     body.put_u32(put.encoded_len() as u32);
     body.extend(put.encode_to_vec());
@@ -124,10 +121,7 @@ mod tests {
             }
             Ok::<_, Error>(())
         };
-        let network = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()
-            .unwrap();
+        let network = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         std::thread::spawn(move || network.block_on(serve));
         address
     }
@@ -136,11 +130,7 @@ mod tests {
     fn only_accepted_writes_are_counted() {
         // On a busy machine, the time can end before the first write.
         let mut times = (0..10).map(|doublings| Duration::from_millis(20 << doublings));
-        assert!(
-            times
-                .clone()
-                .any(|time| !run(&server("0"), 1, time).unwrap().is_empty())
-        );
+        assert!(times.clone().any(|time| !run(&server("0"), 1, time).unwrap().is_empty()));
         let error = times.find_map(|time| run(&server("14"), 1, time).err()).unwrap();
         assert!(error.to_string().contains("14"), "{error}");
     }

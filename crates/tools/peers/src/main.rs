@@ -16,11 +16,7 @@ const CORES: [Core; 4] = [OURS, OURS_BARE, RAFT_RS, Core::of::<omni_paxos::OmniP
 
 fn main() -> ExitCode {
     let arguments: Vec<_> = std::env::args_os().skip(1).collect();
-    let done = match arguments
-        .iter()
-        .map(|it| it.to_str().unwrap_or_default())
-        .collect::<Vec<_>>()[..]
-    {
+    let done = match arguments.iter().map(|it| it.to_str().unwrap_or_default()).collect::<Vec<_>>()[..] {
         [] => Case::all().try_for_each(print_case),
         ["etcd", address, clients, seconds] => print_latencies(address, clients, seconds),
         _ => Err("this program has no options. Run it with `ftq bench core --peers` or `ftq bench servers`".to_owned()),
@@ -56,9 +52,7 @@ mod tests {
             let operations = 4 * case.batch;
             let cell = measure(Case { operations, ..case }, &CORES, || false);
             let cell = cell.unwrap().unwrap();
-            let [ours, bare, _, theirs] = cell.cores[..] else {
-                panic!("{cell:?}")
-            };
+            let [ours, bare, _, theirs] = cell.cores[..] else { panic!("{cell:?}") };
             // Each follower receives the entries, acknowledges them, and receives the commit index.
             let least = 3.0 * f64::from(case.nodes - 1) / case.batch as f64;
             assert_eq!(ours.messages_per_operation, least, "{case}");

@@ -33,11 +33,8 @@ impl Entry for Command {
 
 impl core_bench::MeasuredCluster for OmniPaxosCluster {
     fn with_leader(nodes: u8, batch: usize) -> OmniPaxosCluster {
-        let members = ClusterConfig {
-            configuration_id: 1,
-            nodes: (1..=u64::from(nodes)).collect(),
-            flexible_quorum: None,
-        };
+        let members =
+            ClusterConfig { configuration_id: 1, nodes: (1..=u64::from(nodes)).collect(), flexible_quorum: None };
         let node = |pid: &u64| {
             let config = ServerConfig {
                 pid: *pid,
@@ -74,10 +71,7 @@ impl core_bench::MeasuredCluster for OmniPaxosCluster {
         let expected = leader.applied + proposals.len();
         if leader.applied >= self.dropped + 2 * KEPT_ENTRIES as usize {
             self.dropped += KEPT_ENTRIES as usize;
-            leader
-                .paxos
-                .trim(Some(self.dropped))
-                .expect("all nodes have these entries");
+            leader.paxos.trim(Some(self.dropped)).expect("all nodes have these entries");
         }
         for proposal in proposals {
             let appended = leader.paxos.append(Command(*proposal));
@@ -85,10 +79,7 @@ impl core_bench::MeasuredCluster for OmniPaxosCluster {
         }
         self.settle(self.leader);
         self.run();
-        assert!(
-            self.nodes.iter().all(|node| node.applied == expected),
-            "every node has applied what was committed"
-        );
+        assert!(self.nodes.iter().all(|node| node.applied == expected), "every node has applied what was committed");
     }
 
     fn messages(&self) -> u64 {

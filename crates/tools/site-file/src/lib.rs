@@ -60,10 +60,7 @@ pub fn pack(read: &dyn Fn(&str) -> Option<Vec<u8>>, inside: Inside) -> Result<Pa
         append(&mut html, "saved-run", bytes);
         append(&mut html, "saved-run-name", name.as_bytes());
     }
-    Ok(Packed {
-        html: html + END,
-        is_optimized: names.iter().any(|name| name == "page-parts.js"),
-    })
+    Ok(Packed { html: html + END, is_optimized: names.iter().any(|name| name == "page-parts.js") })
 }
 
 /// Appends the element with a file. It has only Base64, so no content can end it.
@@ -109,11 +106,7 @@ mod tests {
 
     #[test]
     fn a_missing_file_is_named() {
-        let error = pack(
-            &|path| site(path).filter(|_| !path.ends_with("page.js")),
-            Inside::Nothing,
-        )
-        .unwrap_err();
+        let error = pack(&|path| site(path).filter(|_| !path.ends_with("page.js")), Inside::Nothing).unwrap_err();
         assert!(error.contains("lacks page.js"), "{error}");
     }
 }

@@ -34,14 +34,8 @@ pub fn write(module: &Path, guard: &Path, name: &str, keeps_names: bool, out: &P
 
 /// Calls of the glue that take a text, and the guard's functions that replace them.
 const GUARDED: [(&str, &str); 2] = [
-    (
-        "arg0.innerHTML = getStringFromWasm0(arg1, arg2)",
-        "fill(arg0, getStringFromWasm0(arg1, arg2))",
-    ),
-    (
-        "new Worker(getStringFromWasm0(arg0, arg1)",
-        "new Worker(ownScript(getStringFromWasm0(arg0, arg1))",
-    ),
+    ("arg0.innerHTML = getStringFromWasm0(arg1, arg2)", "fill(arg0, getStringFromWasm0(arg1, arg2))"),
+    ("new Worker(getStringFromWasm0(arg0, arg1)", "new Worker(ownScript(getStringFromWasm0(arg0, arg1))"),
 ];
 
 /// Ways by which a text becomes code. None may be left.

@@ -50,10 +50,7 @@ fn chain(bodies: &[&[u8]]) -> Vec<usize> {
         }
     }
     // A long function shares something with every other one.
-    let weights: Vec<f32> = pieces
-        .iter()
-        .map(|own| (own.len() as f32 + 1.0).sqrt().recip())
-        .collect();
+    let weights: Vec<f32> = pieces.iter().map(|own| (own.len() as f32 + 1.0).sqrt().recip()).collect();
     let mut likeness = vec![0.0; bodies.len()];
     let mut left: Vec<usize> = (0..bodies.len()).collect();
     let (mut order, mut best) = (Vec::new(), 0);
@@ -124,12 +121,7 @@ mod tests {
 
     #[test]
     fn similar_functions_become_neighbours() {
-        let bodies: [&[u8]; 4] = [
-            b"insert into a tree",
-            b"0123456789",
-            b"insert into a list",
-            b"x123456789",
-        ];
+        let bodies: [&[u8]; 4] = [b"insert into a tree", b"0123456789", b"insert into a list", b"x123456789"];
         assert_eq!(chain(&bodies), [0, 2, 1, 3]);
     }
 }

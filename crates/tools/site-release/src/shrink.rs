@@ -38,11 +38,7 @@ fn shrink(folder: &Path, name: &str) -> Result<()> {
     let bytes = if let Some(stem) = name.strip_suffix(BOUND) {
         let script = folder.join(stem).with_extension("js");
         files::write(&script, &imports::shorten(&mut module, &files::read(&script)?)?)?;
-        if AWAITED.contains(&name) {
-            order::by_likeness(&module)?
-        } else {
-            module.encode()
-        }
+        if AWAITED.contains(&name) { order::by_likeness(&module)? } else { module.encode() }
     } else {
         order::unchanged(&module)?
     };
@@ -76,13 +72,7 @@ mod tests {
             code.function(&function);
         }
         let mut memories = MemorySection::new();
-        memories.memory(MemoryType {
-            minimum: 1,
-            maximum: None,
-            memory64: false,
-            shared: false,
-            page_size_log2: None,
-        });
+        memories.memory(MemoryType { minimum: 1, maximum: None, memory64: false, shared: false, page_size_log2: None });
         let mut exports = ExportSection::new();
         exports.export("run", ExportKind::Func, 3);
         let mut module = Module::new();
@@ -105,9 +95,8 @@ mod tests {
     fn calls_and_exports_follow_a_function_that_moves() {
         let module = Sections::parse(&order::by_likeness(&example()).unwrap()).unwrap();
         let bodies = module.items::<FunctionBody>(SectionId::Code).unwrap().into_iter();
-        let calls: Vec<Operator> = bodies
-            .map(|body| body.unwrap().get_operators_reader().unwrap().read().unwrap())
-            .collect();
+        let calls: Vec<Operator> =
+            bodies.map(|body| body.unwrap().get_operators_reader().unwrap().read().unwrap()).collect();
         assert_eq!(calls, [0, 1, 3].map(|function_index| Operator::Call { function_index }));
         let export = module.items::<Export>(SectionId::Export).unwrap().into_iter().next();
         assert_eq!(export.unwrap().unwrap().index, 4);

@@ -104,10 +104,7 @@ impl Weight {
         // The modules take seconds each, so every file has a thread.
         let files = std::thread::scope(|scope| {
             let threads: Vec<_> = names.iter().map(|path| scope.spawn(move || weigh(path))).collect();
-            threads
-                .into_iter()
-                .map(|thread| thread.join().expect("compressing does not panic"))
-                .collect::<Result<_>>()
+            threads.into_iter().map(|thread| thread.join().expect("compressing does not panic")).collect::<Result<_>>()
         })?;
         Ok(Weight { files, last })
     }
@@ -121,31 +118,15 @@ impl Weight {
 
 impl fmt::Display for Weight {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let width = self
-            .files
-            .iter()
-            .map(|file| file.name.len())
-            .max()
-            .unwrap_or(0)
-            .max(Stage::FirstScreen.to_string().len());
+        let width =
+            self.files.iter().map(|file| file.name.len()).max().unwrap_or(0).max(Stage::FirstScreen.to_string().len());
         writeln!(f, "{:<width$}  {:>9}  {:>9}", "file", "raw kB", "brotli kB")?;
         for file in &self.files {
-            writeln!(
-                f,
-                "{:<width$}  {:>9}  {:>9}",
-                file.name,
-                kb(file.raw_bytes),
-                kb(file.brotli_bytes)
-            )?;
+            writeln!(f, "{:<width$}  {:>9}  {:>9}", file.name, kb(file.raw_bytes), kb(file.brotli_bytes))?;
         }
         for stage in Stage::ALL.into_iter().filter(|stage| *stage <= self.last) {
             let budget = stage.budget_kb().map(|kb| format!("  of {kb} kB")).unwrap_or_default();
-            writeln!(
-                f,
-                "{stage:<width$}  {:>9}  {:>9}{budget}",
-                "",
-                kb(self.brotli_bytes(stage))
-            )?;
+            writeln!(f, "{stage:<width$}  {:>9}  {:>9}{budget}", "", kb(self.brotli_bytes(stage)))?;
         }
         Ok(())
     }
@@ -153,9 +134,7 @@ impl fmt::Display for Weight {
 
 /// Returns a path without the folder of its build.
 fn within_build(path: &Path) -> PathBuf {
-    path.iter()
-        .skip_while(|part| part.to_string_lossy().starts_with("build-"))
-        .collect()
+    path.iter().skip_while(|part| part.to_string_lossy().starts_with("build-")).collect()
 }
 
 fn kb(bytes: usize) -> String {

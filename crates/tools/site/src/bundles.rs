@@ -28,10 +28,7 @@ pub(crate) fn write_lessons(www: &Path, out: &Path) -> Result<()> {
     for path in list(www)?.into_iter().filter(|path| is_lesson(path)) {
         let name = path.file_stem().unwrap_or_default().display().to_string();
         let language = path.iter().take(2).collect();
-        folders
-            .entry(language)
-            .or_default()
-            .push([name, read(&www.join(&path))?]);
+        folders.entry(language).or_default().push([name, read(&www.join(&path))?]);
     }
     folders.into_iter().try_for_each(|(language, lessons)| {
         let folder = out.join(language);

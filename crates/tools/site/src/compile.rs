@@ -83,10 +83,7 @@ pub struct GlueProgram<'a> {
 impl<'a> GlueProgram<'a> {
     /// Creates a binder for this workspace.
     pub fn new(workspace: &'a Workspace) -> GlueProgram<'a> {
-        GlueProgram {
-            workspace,
-            program: OnceLock::new(),
-        }
+        GlueProgram { workspace, program: OnceLock::new() }
     }
 }
 
@@ -200,12 +197,8 @@ fn bind_if_changed(workspace: &Workspace, binder: &dyn Binder, module: Module, o
         binder.bind(module, &bound)?;
         files::write(&stamp, &wanted)?;
     }
-    let written = files::list(&bound)?
-        .into_iter()
-        .filter(|path| path != Path::new("stamp"));
-    written
-        .into_iter()
-        .try_for_each(|path| files::copy(&bound.join(&path), &out.join(&path)))
+    let written = files::list(&bound)?.into_iter().filter(|path| path != Path::new("stamp"));
+    written.into_iter().try_for_each(|path| files::copy(&bound.join(&path), &out.join(&path)))
 }
 
 pub(crate) fn join<T>(thread: thread::ScopedJoinHandle<'_, T>) -> T {
@@ -276,11 +269,7 @@ fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'s
         Ok(first)
     };
     let viewer = recorder.with_file_name(VIEWER).with_extension("wasm");
-    Ok([
-        (PAGE, split(PAGE, &page)?),
-        (RECORDER, split(RECORDER, &recorder)?),
-        (VIEWER, viewer),
-    ])
+    Ok([(PAGE, split(PAGE, &page)?), (RECORDER, split(RECORDER, &recorder)?), (VIEWER, viewer)])
 }
 
 /// Returns the program of the package `site-release`.
@@ -307,14 +296,7 @@ fn compiled(target: &Path, profile: Profile, name: &str) -> PathBuf {
 }
 
 fn cargo_for_wasm(workspace: &Workspace, subcommand: &str, profile: Profile, build: &str, target: &Path) -> Command {
-    let mut cargo = workspace.cargo(&[
-        subcommand,
-        "--lib",
-        "--target",
-        WASM_TARGET,
-        "--profile",
-        profile.name(),
-    ]);
+    let mut cargo = workspace.cargo(&[subcommand, "--lib", "--target", WASM_TARGET, "--profile", profile.name()]);
     // Names and relocations are needed until the modules are bound and split; none of them reaches a visitor.
     cargo.arg("--config");
     cargo.arg(format!("profile.{}.strip=\"none\"", profile.name()));

@@ -24,19 +24,12 @@ const SOURCES: &str = "crates/raft-core/src/raft";
 pub fn cut_all(www: &Path) -> Result<String> {
     let mut excerpts = String::new();
     let list = read(&www.join(FILE))?;
-    for row in list
-        .lines()
-        .filter(|row| !row.trim().is_empty() && !row.starts_with('#'))
-    {
+    for row in list.lines().filter(|row| !row.trim().is_empty() && !row.starts_with('#')) {
         let cells: Vec<&str> = row.split('|').map(str::trim).collect();
         let [line, file, function, words] = <[&str; 4]>::try_from(cells)
             .ok()
             .with_context(|| format!("a row of www/{FILE} needs four cells: {row}"))?;
-        let file = if file.starts_with("crates/") {
-            file.to_owned()
-        } else {
-            format!("{SOURCES}/{file}")
-        };
+        let file = if file.starts_with("crates/") { file.to_owned() } else { format!("{SOURCES}/{file}") };
         let source = read(&www.join("..").join(&file)).unwrap_or_default();
         let source: Vec<&str> = source.lines().collect();
         let Some(range) = find_function(&source, function) else {
@@ -121,25 +114,13 @@ mod tests {
         let www = Workspace::find().unwrap().root.join("www");
         let excerpts = format!("\n{}", cut_all(&www).unwrap());
         let list = read(&www.join(FILE)).unwrap();
-        let rows: Vec<&str> = list
-            .lines()
-            .filter(|row| row.starts_with(char::is_alphabetic))
-            .collect();
+        let rows: Vec<&str> = list.lines().filter(|row| row.starts_with(char::is_alphabetic)).collect();
         let excerpts: Vec<&str> = excerpts.split("\n= ").skip(1).collect();
         assert_eq!(excerpts.len(), rows.len(), "a function of www/{FILE} is gone");
         for (row, excerpt) in rows.iter().zip(excerpts) {
             let marked: Vec<&str> = excerpt.lines().filter(|line| line.starts_with('>')).collect();
-            assert!(
-                marked.iter().any(|line| !line.contains("//")),
-                "no code is marked: {row}"
-            );
-            for words in row
-                .rsplit_once("| ")
-                .unwrap()
-                .1
-                .split(" + ")
-                .flat_map(|part| part.split('…'))
-                .map(str::trim)
+            assert!(marked.iter().any(|line| !line.contains("//")), "no code is marked: {row}");
+            for words in row.rsplit_once("| ").unwrap().1.split(" + ").flat_map(|part| part.split('…')).map(str::trim)
             {
                 assert!(marked.iter().any(|line| line.contains(words)), "{words} is gone: {row}");
             }

@@ -70,11 +70,7 @@ pub fn lay_out(www: &Path, audience: Audience, out: &Path) -> Result<()> {
             write(&out.join(&path), &squeezed(&read(&www.join(&path))?))?;
         } else if path.starts_with("texts") && is_for_visitors {
             write(&out.join(&path), &without_notes(&read(&www.join(&path))?))?;
-        } else if !SOURCES
-            .iter()
-            .chain(&saved::SOURCES)
-            .any(|source| path == Path::new(source))
-        {
+        } else if !SOURCES.iter().chain(&saved::SOURCES).any(|source| path == Path::new(source)) {
             copy(&www.join(&path), &out.join(&path))?;
         }
     }
@@ -103,15 +99,10 @@ pub fn publish(site: &Path, out: &Path) -> Result<()> {
     let is_a_site = ["index.html", "sw.js"].iter().all(|name| out.join(name).is_file())
         && list(out)?.iter().any(|path| path.ends_with("page_bg.wasm"));
     if !is_empty && !is_a_site {
-        bail!(
-            "{} holds something that is not this site; name another folder with --out, or empty it",
-            out.display()
-        );
+        bail!("{} holds something that is not this site; name another folder with --out, or empty it", out.display());
     }
     remove(out)?;
-    list(site)?
-        .iter()
-        .try_for_each(|path| copy(&site.join(path), &out.join(path)))
+    list(site)?.iter().try_for_each(|path| copy(&site.join(path), &out.join(path)))
 }
 
 /// Tells a published site its address, and gives it the picture that chat apps show beside a link. They accept only a whole address for it.
@@ -144,10 +135,7 @@ fn name_build(out: &Path) -> Result<String> {
     let html = replaced(&read(&index)?, "<html", &format!("<html data-build=\"{build}\""))?;
     // After the encoding, before everything that it is about.
     let encoding = "<meta charset=\"utf-8\">";
-    write(
-        &index,
-        &replaced(&html, encoding, &format!("{encoding}\n  {}", policy::meta()))?,
-    )?;
+    write(&index, &replaced(&html, encoding, &format!("{encoding}\n  {}", policy::meta()))?)?;
     Ok(build)
 }
 
@@ -155,10 +143,7 @@ fn name_build(out: &Path) -> Result<String> {
 fn make_offline(www: &Path, out: &Path) -> Result<()> {
     write_offline_script(www, out)?;
     let index = out.join("index.html");
-    write(
-        &index,
-        &replaced(&read(&index)?, START, &[ASKED_AT_ONCE, START, OFFLINE].join("\n  "))?,
-    )?;
+    write(&index, &replaced(&read(&index)?, START, &[ASKED_AT_ONCE, START, OFFLINE].join("\n  "))?)?;
     let build = name_build(out)?;
     let pieces = format!("{PIECES}{build}");
     let mut html = read(&index)?;
@@ -203,19 +188,13 @@ fn replaced(html: &str, what: &str, with: &str) -> Result<String> {
 /// Removes indentation and comment lines from a script or from wasm-bindgen's glue. None of them has a text of several lines.
 fn without_comments(script: &str) -> String {
     let comment = |line: &&str| ["//", "/*", "*"].iter().any(|begins| line.starts_with(begins));
-    let lines = script
-        .lines()
-        .map(str::trim)
-        .filter(|line| !line.is_empty() && !comment(line));
+    let lines = script.lines().map(str::trim).filter(|line| !line.is_empty() && !comment(line));
     lines.collect::<Vec<_>>().join("\n")
 }
 
 /// Removes the lines of a file of texts that are meant for its authors and translators.
 fn without_notes(texts: &str) -> String {
-    texts
-        .split_inclusive('\n')
-        .filter(|line| !line.starts_with('#'))
-        .collect()
+    texts.split_inclusive('\n').filter(|line| !line.starts_with('#')).collect()
 }
 
 /// Removes comments and indentation from a style sheet.
@@ -263,12 +242,7 @@ mod tests {
         fn site(&self, name: &str, style: &str) -> PathBuf {
             let site = self.0.join(name);
             fs::create_dir_all(&site).unwrap();
-            for (file, text) in [
-                ("index.html", HTML),
-                ("page_bg.wasm", ""),
-                ("sw.js", ""),
-                ("style.css", style),
-            ] {
+            for (file, text) in [("index.html", HTML), ("page_bg.wasm", ""), ("sw.js", ""), ("style.css", style)] {
                 fs::write(site.join(file), text).unwrap();
             }
             site
@@ -300,22 +274,14 @@ mod tests {
         fs::write(other.join("chapter-1.tex"), "years of work").unwrap();
         let error = publish(&site, &other).unwrap_err().to_string();
         assert!(error.contains("--out"), "{error}");
-        assert_eq!(
-            fs::read_to_string(other.join("chapter-1.tex")).unwrap(),
-            "years of work"
-        );
+        assert_eq!(fs::read_to_string(other.join("chapter-1.tex")).unwrap(), "years of work");
     }
 
     #[test]
     fn the_files_of_the_page_are_laid_out_in_an_empty_folder_for_each_audience() {
         for audience in [Audience::Developer, Audience::Visitors] {
             let folder = Folder::laid_out("whole", audience);
-            assert!(
-                list(&folder.0)
-                    .unwrap()
-                    .iter()
-                    .any(|path| path.ends_with("texts/de/page.txt"))
-            );
+            assert!(list(&folder.0).unwrap().iter().any(|path| path.ends_with("texts/de/page.txt")));
         }
     }
 
@@ -366,19 +332,12 @@ mod tests {
     fn a_published_site_names_its_picture_by_a_whole_address() {
         let folder = Folder::new("preview");
         let site = folder.site("site", "a");
-        for wrong in [
-            "example.org",
-            "https://example.org/\"><script>",
-            "https://example.org/?a",
-        ] {
+        for wrong in ["example.org", "https://example.org/\"><script>", "https://example.org/?a"] {
             assert!(add_preview(&site, wrong, &site.join("style.css")).is_err(), "{wrong}");
         }
         add_preview(&site, "https://example.org/raft", &site.join("style.css")).unwrap();
         let html = read(&site.join("index.html")).unwrap();
-        assert!(
-            html.contains("og:image\" content=\"https://example.org/raft/preview.png\""),
-            "{html}"
-        );
+        assert!(html.contains("og:image\" content=\"https://example.org/raft/preview.png\""), "{html}");
         assert!(site.join(PREVIEW).is_file());
     }
 
@@ -447,15 +406,9 @@ mod tests {
         make_offline(&Workspace::find().unwrap().root.join("www"), &site).unwrap();
         let policy = policy::content_security_policy();
         let headers = read(&site.join("_headers")).unwrap();
-        assert!(
-            headers.contains(&format!("content-security-policy: {policy}\n")),
-            "{headers}"
-        );
+        assert!(headers.contains(&format!("content-security-policy: {policy}\n")), "{headers}");
         let html = read(&site.join("index.html")).unwrap();
         let (before, _) = html.split_once(&format!("content=\"{policy}\"")).unwrap();
-        assert!(
-            !before.contains("<link"),
-            "it is about everything that the document asks for"
-        );
+        assert!(!before.contains("<link"), "it is about everything that the document asks for");
     }
 }

@@ -34,11 +34,7 @@ const NOT_COMPILED: [&str; 4] = ["tests", "benches", "examples", "scripts"];
 /// Code that is in every program, and that no crate brings a licence file for: its name, its licence and its authors.
 const IN_EVERY_PROGRAM: [[&str; 3]; 2] = [
     ["FTQueue", "MIT OR Apache-2.0", "The FTQueue authors"],
-    [
-        "the standard library of Rust",
-        "MIT OR Apache-2.0",
-        "The Rust Project Developers",
-    ],
+    ["the standard library of Rust", "MIT OR Apache-2.0", "The Rust Project Developers"],
 ];
 
 /// A program that is handed out, as cargo builds it.
@@ -60,11 +56,7 @@ pub const PAGE: Program<'static> = Program {
     packages: &["page", "recorder", "viewer"],
     features: &["page/split", "recorder/split"],
     target: WASM_TARGET,
-    other_code: &[[
-        "dlmalloc, the allocator of Rust in WebAssembly",
-        "MIT OR Apache-2.0",
-        "Alex Crichton",
-    ]],
+    other_code: &[["dlmalloc, the allocator of Rust in WebAssembly", "MIT OR Apache-2.0", "Alex Crichton"]],
 };
 
 /// Writes the licences of the project, and those of all other code in these programs, into `folder`.
@@ -105,11 +97,8 @@ fn third_party(workspace: &Workspace, programs: &[Program<'_>]) -> Result<String
     // The project's own packages have no source.
     for (name, package) in crates.iter().filter(|(_, package)| package["source"].is_string()) {
         let authors: Vec<_> = package["authors"].as_array().into_iter().flatten().map(text).collect();
-        let authors = if authors.is_empty() {
-            format!("The authors of {}", text(&package["name"]))
-        } else {
-            authors.join(", ")
-        };
+        let authors =
+            if authors.is_empty() { format!("The authors of {}", text(&package["name"])) } else { authors.join(", ") };
         let sources = Path::new(text(&package["manifest_path"])).with_file_name("");
         notices.add(name, text(&package["license"]), &authors, licence_files(&sources)?)?;
     }
@@ -198,10 +187,7 @@ impl Notices {
             files.push(("standard text".into(), standard));
         }
         for (path, text) in files {
-            let users = self
-                .texts
-                .entry(text.replace('\r', "").trim_matches('\n').to_owned())
-                .or_default();
+            let users = self.texts.entry(text.replace('\r', "").trim_matches('\n').to_owned()).or_default();
             users.push(format!("{name} ({})", path.display()));
         }
         Ok(())
@@ -212,11 +198,7 @@ impl Notices {
             "This copy of FTQueue contains the code in this list. The texts of the licences follow the list.\n\n{}",
             self.list
         );
-        let mut texts: Vec<_> = self
-            .texts
-            .iter()
-            .map(|(text, users)| (users.join("\n"), text))
-            .collect();
+        let mut texts: Vec<_> = self.texts.iter().map(|(text, users)| (users.join("\n"), text)).collect();
         texts.sort();
         let rule = "=".repeat(80);
         for (users, text) in texts {
@@ -256,19 +238,10 @@ mod tests {
         let font = vec![("fonts/LICENSE".into(), "The font's terms".to_owned())];
         notices.add("one 1.0", "Apache-2.0/MIT", "Ada", font).unwrap();
         for licence in ["Zlib", "MIT AND Zlib", "MIT-0"] {
-            assert!(
-                notices.add("other 1.0", licence, "Ada", Vec::new()).is_err(),
-                "{licence}"
-            );
+            assert!(notices.add("other 1.0", licence, "Ada", Vec::new()).is_err(), "{licence}");
         }
         let text = notices.into_text();
-        assert!(
-            text.contains("Copyright (c) Ada\n\nPermission is hereby granted"),
-            "{text}"
-        );
-        assert!(
-            text.contains("one 1.0 (fonts/LICENSE)") && text.contains("The font's terms"),
-            "{text}"
-        );
+        assert!(text.contains("Copyright (c) Ada\n\nPermission is hereby granted"), "{text}");
+        assert!(text.contains("one 1.0 (fonts/LICENSE)") && text.contains("The font's terms"), "{text}");
     }
 }

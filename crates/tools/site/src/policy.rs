@@ -33,10 +33,7 @@ pub fn content_security_policy() -> String {
 
 /// Returns the headers that a server adds to every response, as names and values.
 pub fn headers() -> [(&'static str, String); 2] {
-    [
-        ("content-security-policy", content_security_policy()),
-        ("x-content-type-options", "nosniff".to_owned()),
-    ]
+    [("content-security-policy", content_security_policy()), ("x-content-type-options", "nosniff".to_owned())]
 }
 
 /// Returns the text of the file `_headers`, from which many static hosts read their response headers.

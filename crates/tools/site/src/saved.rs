@@ -51,11 +51,7 @@ fn head(www: &Path, loader: &str, notices: &str) -> Result<String> {
     let (index, template) = (text_of("index.html")?, text_of(SOURCES[0])?);
     let html = ["<html", between(&index, "<html", ">")?, ">"].concat();
     let body = between(&index, "<body>\n", "</body>")?.replacen("class=\"page\"", "class=\"page\" hidden", 1);
-    let icon = [
-        "data:image/svg+xml;base64,",
-        &STANDARD.encode(text_of("icons/icon.svg")?),
-    ]
-    .concat();
+    let icon = ["data:image/svg+xml;base64,", &STANDARD.encode(text_of("icons/icon.svg")?)].concat();
     let policy = policy::meta_of_saved_page(loader, between(&template, "<style>", "</style>")?);
     let parts = [
         ("{html}", html.as_str()),
@@ -64,19 +60,12 @@ fn head(www: &Path, loader: &str, notices: &str) -> Result<String> {
         ("{body}\n", &body),
         ("{loader}", loader),
         // They come last, because a mark in their text must not be replaced.
-        (
-            "{notices}",
-            &notices.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;"),
-        ),
+        ("{notices}", &notices.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")),
     ];
-    Ok(parts
-        .iter()
-        .fold(template.clone(), |text, (mark, part)| text.replacen(mark, part, 1)))
+    Ok(parts.iter().fold(template.clone(), |text, (mark, part)| text.replacen(mark, part, 1)))
 }
 
 fn between<'a>(text: &'a str, before: &str, after: &str) -> Result<&'a str> {
     let found = text.split_once(before).and_then(|(_, rest)| rest.split_once(after));
-    Ok(found
-        .with_context(|| format!("a document in www lacks {before} or {after}"))?
-        .0)
+    Ok(found.with_context(|| format!("a document in www lacks {before} or {after}"))?.0)
 }

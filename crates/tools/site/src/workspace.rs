@@ -58,10 +58,7 @@ impl Workspace {
         let metadata: serde_json::Value =
             serde_json::from_slice(&output.stdout).context("`cargo metadata` printed no JSON")?;
         let folder = |key: &str| {
-            metadata[key]
-                .as_str()
-                .map(PathBuf::from)
-                .with_context(|| format!("`cargo metadata` has no {key}"))
+            metadata[key].as_str().map(PathBuf::from).with_context(|| format!("`cargo metadata` has no {key}"))
         };
         Ok(Workspace {
             root: folder("workspace_root")?,
@@ -72,10 +69,7 @@ impl Workspace {
 
     /// Returns this workspace with another way to get programs.
     pub fn with_programs(&self, programs: Programs) -> Workspace {
-        Workspace {
-            programs,
-            ..self.clone()
-        }
+        Workspace { programs, ..self.clone() }
     }
 
     /// Returns a cargo command that runs in the root.
@@ -105,27 +99,13 @@ impl Workspace {
             // Cargo adds the features that tests ask for only if it also builds a test or an example. This one is small.
             Programs::AsForTests => ["--example", "maelstrom"],
         };
-        run(
-            self.cargo(&["build", "--bin", name]).args(selection),
-            &format!("compiling {name}"),
-        )?;
-        Ok(self
-            .target
-            .join("debug")
-            .join(name)
-            .with_extension(std::env::consts::EXE_EXTENSION))
+        run(self.cargo(&["build", "--bin", name]).args(selection), &format!("compiling {name}"))?;
+        Ok(self.target.join("debug").join(name).with_extension(std::env::consts::EXE_EXTENSION))
     }
 
     /// Returns the files and folders that the site is built from. No build writes into them.
     pub fn site_sources(&self) -> [PathBuf; 6] {
-        let names = [
-            "crates",
-            "www",
-            ".cargo",
-            "Cargo.toml",
-            "Cargo.lock",
-            "rust-toolchain.toml",
-        ];
+        let names = ["crates", "www", ".cargo", "Cargo.toml", "Cargo.lock", "rust-toolchain.toml"];
         names.map(|name| self.root.join(name))
     }
 
@@ -155,9 +135,8 @@ impl Workspace {
 /// # Errors
 /// It cannot be started, or fails.
 pub fn run(command: &mut Command, what: &str) -> Result<()> {
-    let status = command
-        .status()
-        .with_context(|| format!("{what}: `{}` cannot be started", command.get_program().display()))?;
+    let status =
+        command.status().with_context(|| format!("{what}: `{}` cannot be started", command.get_program().display()))?;
     if !status.success() {
         bail!("{what} failed ({status}); its output is above");
     }
@@ -184,11 +163,7 @@ fn cargo_program() -> OsString {
 
 fn hash_file(hasher: &mut blake3::Hasher, root: &Path, path: &Path) -> Result<()> {
     let bytes = std::fs::read(path).with_context(|| format!("{} cannot be read", path.display()))?;
-    let name = path
-        .strip_prefix(root)
-        .unwrap_or(path)
-        .to_string_lossy()
-        .replace('\\', "/");
+    let name = path.strip_prefix(root).unwrap_or(path).to_string_lossy().replace('\\', "/");
     for part in [name.as_bytes(), &bytes] {
         hasher.update(&(part.len() as u64).to_le_bytes());
         hasher.update(part);

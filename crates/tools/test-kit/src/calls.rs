@@ -19,12 +19,7 @@ impl Teller {
         let mut all: Vec<(u64, Instant, u16, ClientEvent)> = Vec::new();
         let known = calls.partition_point(|call| call.invoked <= self.invoked);
         for call in &calls[known..] {
-            all.push((
-                call.invoked,
-                call.at,
-                call.client,
-                ClientEvent::Invoked(call.operation.clone()),
-            ));
+            all.push((call.invoked, call.at, call.client, ClientEvent::Invoked(call.operation.clone())));
             self.open.push((call.id, false));
             self.invoked = call.invoked;
         }
@@ -39,19 +34,12 @@ impl Teller {
                 all.push((call.invoked, call.at, call.client, ClientEvent::Sent(session, sequence)));
             }
             if let Some(returned) = call.returned {
-                all.push((
-                    returned.order,
-                    returned.at,
-                    call.client,
-                    ClientEvent::Returned(returned.result),
-                ));
+                all.push((returned.order, returned.at, call.client, ClientEvent::Returned(returned.result)));
             }
             call.returned.is_none() && !call.given_up
         });
         self.open = open;
         all.sort_by_key(|(order, ..)| *order);
-        all.into_iter()
-            .map(|(_, at, client, asked)| (at, client, asked))
-            .collect()
+        all.into_iter().map(|(_, at, client, asked)| (at, client, asked)).collect()
     }
 }

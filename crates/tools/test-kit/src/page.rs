@@ -55,10 +55,7 @@ pub fn live_run(tenths: u64, actions: &[(u64, UserAction)]) -> Vec<Vec<NodeSegme
 /// Like [`live_run`], with so many nodes and this seed.
 pub fn seeded_run(nodes: u8, seed: u64, tenths: u64, actions: &[(u64, UserAction)]) -> Vec<Vec<NodeSegment>> {
     let ids = members(nodes);
-    let setup = Setup {
-        nodes,
-        ..Setup::default()
-    };
+    let setup = Setup { nodes, ..Setup::default() };
     let tape = tape_with(&ids, setup.first_disks());
     let mut world = World::from_tape(&tape, Instant(0), Vec::new(), seed, None);
     world.act(&UserAction::SetFeatures(Features::default())).unwrap();
@@ -109,10 +106,8 @@ impl DerefMut for Page {
 impl Page {
     /// Returns a page whose clock shows so many seconds. Its nodes have not reported anything yet.
     pub fn new(nodes: u8, seconds: u32) -> Page {
-        let setting = ClockSetting {
-            virtual_now: Instant(u64::from(seconds) * 1_000_000),
-            ..ClockSetting::starting_at(0.0)
-        };
+        let setting =
+            ClockSetting { virtual_now: Instant(u64::from(seconds) * 1_000_000), ..ClockSetting::starting_at(0.0) };
         Page(Recorder::new(members(nodes), Clock::new(setting)))
     }
 
@@ -264,14 +259,10 @@ pub fn made(said: &[FromRecorder], parts: &[FilePart]) -> Option<Vec<u8>> {
     for message in said {
         match message {
             FromRecorder::Link(base64) => return Some(base64.clone().into_bytes()),
-            FromRecorder::Answer {
-                answer: Answer::Part(json),
-                ..
-            } => facts += &format!("{},", String::from_utf8_lossy(&json[1..json.len() - 1])),
-            FromRecorder::Answer {
-                answer: Answer::Json(json),
-                ..
-            } => {
+            FromRecorder::Answer { answer: Answer::Part(json), .. } => {
+                facts += &format!("{},", String::from_utf8_lossy(&json[1..json.len() - 1]))
+            }
+            FromRecorder::Answer { answer: Answer::Json(json), .. } => {
                 let text = String::from_utf8_lossy(json);
                 return Some(text.replacen("[", &format!("[{facts}"), 1).into_bytes());
             }

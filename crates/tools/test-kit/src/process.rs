@@ -235,11 +235,7 @@ impl Process {
     /// Waits for the end of the process, and returns its output.
     #[track_caller]
     pub fn finish_within(mut self, limit: Duration) -> Output {
-        Output {
-            status: self.end_within(limit),
-            stdout: self.stdout.take(),
-            stderr: self.stderr.take(),
-        }
+        Output { status: self.end_within(limit), stdout: self.stdout.take(), stderr: self.stderr.take() }
     }
 
     #[track_caller]
@@ -269,11 +265,7 @@ impl Process {
 impl fmt::Display for Process {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let [stdout, stderr] = [&self.stdout, &self.stderr].map(|output| output.last(SHOWN_BYTES));
-        write!(
-            f,
-            "{}\nstandard output:\n{stdout}\nstandard error:\n{stderr}",
-            self.name
-        )
+        write!(f, "{}\nstandard output:\n{stdout}\nstandard error:\n{stderr}", self.name)
     }
 }
 

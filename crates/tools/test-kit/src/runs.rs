@@ -16,26 +16,15 @@ pub fn submit(operation: &str) -> UserAction {
 
 /// Returns the options of a run with `rate` operations a second. Its faults are the default ones.
 pub fn sized(nodes: u8, seconds: u32, rate: u32) -> ScenarioOptions {
-    ScenarioOptions {
-        nodes: Some(nodes),
-        seconds: Some(seconds),
-        rate: Some(rate),
-        ..ScenarioOptions::default()
-    }
+    ScenarioOptions { nodes: Some(nodes), seconds: Some(seconds), rate: Some(rate), ..ScenarioOptions::default() }
 }
 
 pub fn without_faults(nodes: u8, seconds: u32, rate: u32) -> ScenarioOptions {
-    ScenarioOptions {
-        faults: Some(FaultKinds::default()),
-        ..sized(nodes, seconds, rate)
-    }
+    ScenarioOptions { faults: Some(FaultKinds::default()), ..sized(nodes, seconds, rate) }
 }
 
 pub fn with_every_fault(nodes: u8, seconds: u32, rate: u32) -> ScenarioOptions {
-    ScenarioOptions {
-        every_fault: true,
-        ..sized(nodes, seconds, rate)
-    }
+    ScenarioOptions { every_fault: true, ..sized(nodes, seconds, rate) }
 }
 
 /// Returns a tape with these segments. It has not replayed them yet.

@@ -58,11 +58,7 @@ pub fn voter_sets(configuration: &Configuration) -> Vec<Vec<NodeId>> {
         old.extend(member.is_voter.then_some(member.id));
         new.extend((member.goal == Standing::Voter).then_some(member.id));
     }
-    if configuration.is_joint {
-        vec![old, new]
-    } else {
-        vec![old]
-    }
+    if configuration.is_joint { vec![old, new] } else { vec![old] }
 }
 
 /// Returns how many voters a decision needs. `is_halved` says that the rule for majorities is off.
@@ -72,9 +68,7 @@ pub fn needed(voters: usize, is_halved: bool) -> usize {
 
 /// Returns how many voters a decision by this line needs, for nodes with these edits.
 pub fn needed_by(line: Line, edits: &Edits, voters: usize, is_halved: bool) -> usize {
-    let edited = edits
-        .of(line)
-        .map(|edit| edit.decide(&[voters as u64]).max(1).min(voters as u64 + 1));
+    let edited = edits.of(line).map(|edit| edit.decide(&[voters as u64]).max(1).min(voters as u64 + 1));
     edited.map_or(needed(voters, is_halved), |count| count as usize)
 }
 

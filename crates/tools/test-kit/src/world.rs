@@ -16,14 +16,8 @@ use node::wal::{Identity, recover};
 use node::{BootError, Node, NodeConfig, NodeInput, NodeOutbox, WriteId};
 use raft_core::{COMPACT_AFTER_ENTRIES, Config, Duration, Instant, NodeId, Role, Rules, Term, Timing};
 
-pub const LINK: LinkSettings = LinkSettings {
-    delay_us: 8_000,
-    jitter_us: 4_000,
-    loss: 0.0,
-    duplicate: 0.0,
-    reorder: false,
-    cut: false,
-};
+pub const LINK: LinkSettings =
+    LinkSettings { delay_us: 8_000, jitter_us: 4_000, loss: 0.0, duplicate: 0.0, reorder: false, cut: false };
 /// The largest number of steps in one wait. A test that waits for something impossible then fails instead of hanging.
 const INSTANTS_MAX: usize = 200_000;
 /// The client number for requests of [`World::ask`]. The numbers of real clients start at 0.
@@ -180,10 +174,7 @@ impl World {
     /// Returns the recorded inputs of a node since its boot.
     pub fn incarnation(&mut self, id: NodeId) -> &Incarnation {
         let steps = self.node_mut(id).take_steps();
-        let incarnation = self
-            .incarnations
-            .as_mut()
-            .and_then(|incarnations| incarnations.get_mut(&id));
+        let incarnation = self.incarnations.as_mut().and_then(|incarnations| incarnations.get_mut(&id));
         let incarnation = incarnation.expect("this world records its nodes");
         incarnation.steps.extend(steps);
         incarnation
@@ -210,36 +201,21 @@ impl World {
     }
 
     pub fn start(&mut self, id: NodeId) -> Result<Recovery, BootError> {
-        let boot = self
-            .boots
-            .get_mut(&id)
-            .expect("every member has booted some number of times");
+        let boot = self.boots.get_mut(&id).expect("every member has booted some number of times");
         *boot += 1;
         let boot = *boot;
         let raft = Config {
             id,
             members: self.members.clone(),
             timing: Timing::default(),
-            seed: self
-                .seed
-                .wrapping_mul(1_000_003)
-                .wrapping_add(u64::from(id.0) * 1000 + u64::from(boot)),
+            seed: self.seed.wrapping_mul(1_000_003).wrapping_add(u64::from(id.0) * 1000 + u64::from(boot)),
             rules: self.rules,
             compact_after: self.compact_after,
         };
-        let link = |peer| LinkSettings {
-            cut: self.cut.contains(&(id, peer)),
-            ..self.link
-        };
+        let link = |peer| LinkSettings { cut: self.cut.contains(&(id, peer)), ..self.link };
         let links = self.members.iter().map(|peer| (*peer, link(*peer))).collect();
         let mut out = NodeOutbox::default();
-        let config = NodeConfig {
-            options: self.options.clone(),
-            raft,
-            boot,
-            epoch: Epoch::default(),
-            links,
-        };
+        let config = NodeConfig { options: self.options.clone(), raft, boot, epoch: Epoch::default(), links };
         let disk = self.disks[&id].files();
         let (mut node, recovery) = Node::boot(config.clone(), disk, self.now, &mut out)?;
         if let Some(incarnations) = &mut self.incarnations {
@@ -248,10 +224,7 @@ impl World {
         }
         self.nodes.insert(id, node);
         let disk = self.disk(id);
-        let open = out
-            .open_disk
-            .take()
-            .expect("a node that boots names the file to continue in");
+        let open = out.open_disk.take().expect("a node that boots names the file to continue in");
         if open.file != disk.current {
             disk.swap();
         }
@@ -269,8 +242,7 @@ impl World {
         }
         for (from, to) in self.cut.clone() {
             if to == id {
-                self.inputs
-                    .push_back((id, NodeInput::SetInbound { peer: from, cut: true }));
+                self.inputs.push_back((id, NodeInput::SetInbound { peer: from, cut: true }));
             }
         }
         for client in &mut self.clients {
@@ -283,10 +255,7 @@ impl World {
     pub fn crash(&mut self, id: NodeId, unflushed: Unflushed) {
         assert!(self.nodes.remove(&id).is_some(), "{id} does not run");
         let disk = self.disk(id);
-        for (file, flushed) in [
-            (&mut disk.file, &mut disk.flushed),
-            (&mut disk.before, &mut disk.before_flushed),
-        ] {
+        for (file, flushed) in [(&mut disk.file, &mut disk.flushed), (&mut disk.before, &mut disk.before_flushed)] {
             let left = match unflushed {
                 Unflushed::Lost => *flushed,
                 Unflushed::TornAfter(bytes) => flushed.saturating_add(bytes).min(file.len()),
@@ -344,25 +313,21 @@ impl World {
     /// Delivers the frames that were held back.
     pub fn release(&mut self) {
         let late = self.late_frames.drain(..);
-        self.inputs
-            .extend(late.map(|(from, to, bytes)| (to, NodeInput::Arrive { from, bytes })));
+        self.inputs.extend(late.map(|(from, to, bytes)| (to, NodeInput::Arrive { from, bytes })));
         self.settle();
     }
 
     /// Makes a node start an election, and waits until it is the leader.
     pub fn elect(&mut self, id: NodeId) {
         self.step(id, NodeInput::FireTimer);
-        self.run_until(self.now + Duration::from_millis(140), |world| {
-            world.leader() == Some(id)
-        });
+        self.run_until(self.now + Duration::from_millis(140), |world| world.leader() == Some(id));
         assert_eq!(self.leader(), Some(id), "{:?}", self.roles());
     }
 
     /// Adds a client.
     pub fn client(&mut self) -> usize {
         let number = self.clients.len();
-        self.clients
-            .push(Client::new(number as u16, self.seed + number as u64, self.members()));
+        self.clients.push(Client::new(number as u16, self.seed + number as u64, self.members()));
         self.done.push(Vec::new());
         number
     }
@@ -370,9 +335,7 @@ impl World {
     /// Starts an operation of a client.
     pub fn submit(&mut self, client: usize, line: &str) {
         let operation: Operation = line.parse().unwrap_or_else(|error| panic!("{line:?}: {error}"));
-        self.clients[client]
-            .submit(self.now, operation)
-            .expect("the client is free");
+        self.clients[client].submit(self.now, operation).expect("the client is free");
         self.settle();
     }
 
@@ -394,19 +357,13 @@ impl World {
         self.submit(client, line);
         let deadline = self.now + Duration::from_millis(60_000);
         self.run_until(deadline, |world| world.done[client].len() > before);
-        self.done[client]
-            .last()
-            .filter(|_| self.done[client].len() > before)
-            .cloned()
-            .unwrap_or_else(|| {
-                panic!("{line:?} has not ended at {}: roles {:?}", self.now, self.roles());
-            })
+        self.done[client].last().filter(|_| self.done[client].len() > before).cloned().unwrap_or_else(|| {
+            panic!("{line:?} has not ended at {}: roles {:?}", self.now, self.roles());
+        })
     }
 
     pub fn answer(&mut self, client: usize, line: &str) -> Answer {
-        self.call(client, line)
-            .result
-            .unwrap_or_else(|failure| panic!("{line:?}: {failure}"))
+        self.call(client, line).result.unwrap_or_else(|failure| panic!("{line:?}: {failure}"))
     }
 
     pub fn error(&mut self, client: usize, line: &str) -> QueueError {
@@ -425,10 +382,7 @@ impl World {
     }
 
     pub fn reply(&self, request: RequestId) -> Option<Reply> {
-        self.replies
-            .iter()
-            .find(|(_, replied, _)| *replied == request)
-            .map(|(_, _, reply)| *reply)
+        self.replies.iter().find(|(_, replied, _)| *replied == request).map(|(_, _, reply)| *reply)
     }
 
     /// Returns the leader that a majority of all members follows.
@@ -454,24 +408,17 @@ impl World {
     pub fn wait_for_leader(&mut self) -> NodeId {
         let deadline = self.now + Duration::from_millis(10_000);
         self.run_until(deadline, |world| world.leader().is_some());
-        self.leader()
-            .unwrap_or_else(|| panic!("no leader at {}: {:?}", self.now, self.roles()))
+        self.leader().unwrap_or_else(|| panic!("no leader at {}: {:?}", self.now, self.roles()))
     }
 
     pub fn roles(&self) -> Vec<(NodeId, Role, Term)> {
-        self.nodes
-            .iter()
-            .map(|(id, node)| (*id, node.view().role, node.view().term))
-            .collect()
+        self.nodes.iter().map(|(id, node)| (*id, node.view().role, node.view().term)).collect()
     }
 
     /// Returns the items of a queue as a node has applied them.
     pub fn items(&self, id: NodeId, qid: u64) -> Vec<i64> {
         let queues = self.node(id).queues();
-        queues
-            .queues()
-            .find(|queue| queue.qid.0 == qid)
-            .map_or_default(|queue| queue.items.iter().copied().collect())
+        queues.queues().find(|queue| queue.qid.0 == qid).map_or_default(|queue| queue.items.iter().copied().collect())
     }
 
     pub fn run_for(&mut self, span: Duration) {
@@ -512,11 +459,7 @@ impl World {
                 self.inputs.push_back((id, NodeInput::Synced { write, wall_us: 0 }));
             }
         }
-        let due = self
-            .nodes
-            .iter()
-            .filter(|(_, node)| node.deadline() <= self.now)
-            .map(|(id, _)| *id);
+        let due = self.nodes.iter().filter(|(_, node)| node.deadline() <= self.now).map(|(id, _)| *id);
         self.inputs.extend(due.map(|id| (id, NodeInput::Tick)));
         for client in &mut self.clients {
             client.tick(self.now);
@@ -548,14 +491,7 @@ impl World {
         disk.file.append(&mut out.disk);
         let (file, end) = (disk.current, disk.file.len());
         if let Some(write) = out.sync {
-            self.flushes.push_back(Flush {
-                done_at: at,
-                id,
-                boot,
-                write,
-                file,
-                end,
-            });
+            self.flushes.push_back(Flush { done_at: at, id, boot, write, file, end });
         }
         for (to, bytes) in out.frames {
             if self.late == Some((id, to)) {

@@ -33,10 +33,7 @@ pub enum Endurance {
 pub fn bench(workspace: &Workspace) -> Result<()> {
     let engine = Engine::of_environment();
     let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
-    let ftq = [(
-        FTQ_VARIABLE,
-        speed::compile_this_commit(workspace)?.display().to_string(),
-    )];
+    let ftq = [(FTQ_VARIABLE, speed::compile_this_commit(workspace)?.display().to_string())];
     for tests in ["latency::", "bench::", "sizes::", "large_logs::", "edits::"] {
         measure(workspace, engine, &site, tests, &ftq)?;
     }
@@ -91,10 +88,7 @@ pub fn film(workspace: &Workspace) -> Result<()> {
     const FILTERS: &str =
         "scale=912:-1:flags=lanczos,split[a][b];[a]palettegen=max_colors=80[p];[b][p]paletteuse=dither=none";
     if tools::find("ffmpeg").is_none() {
-        ensure!(
-            packages::can_install(),
-            "this needs ffmpeg on the PATH; on Debian: sudo apt install ffmpeg"
-        );
+        ensure!(packages::can_install(), "this needs ffmpeg on the PATH; on Debian: sudo apt install ffmpeg");
         packages::install(&["ffmpeg"])?;
     }
     let site = site::make(workspace, Profile::Release, Audience::Visitors)?;
@@ -104,26 +98,10 @@ pub fn film(workspace: &Workspace) -> Result<()> {
     measure(workspace, Engine::Chromium, &site, "film::", &[folder])?;
     let made = frames.join("film.gif");
     let mut join = Command::new("ffmpeg");
-    join.args([
-        "-loglevel",
-        "error",
-        "-f",
-        "concat",
-        "-i",
-        "frames.txt",
-        "-filter_complex",
-        FILTERS,
-    ]);
-    run(
-        join.args(["-fps_mode", "vfr"]).arg(&made).current_dir(&frames),
-        "joining the frames",
-    )?;
+    join.args(["-loglevel", "error", "-f", "concat", "-i", "frames.txt", "-filter_complex", FILTERS]);
+    run(join.args(["-fps_mode", "vfr"]).arg(&made).current_dir(&frames), "joining the frames")?;
     let bytes = made.metadata()?.len();
-    ensure!(
-        bytes < BYTES_MAX,
-        "{} has {bytes} bytes, too many for the README; run this again",
-        made.display()
-    );
+    ensure!(bytes < BYTES_MAX, "{} has {bytes} bytes, too many for the README; run this again", made.display());
     site::files::copy(&made, &workspace.root.join(FILM))?;
     println!("{FILM} has {} kB", bytes / 1_000);
     Ok(())

@@ -13,13 +13,9 @@ use crate::group::Group::{
 };
 use crate::group::{self, Group};
 
-const NODE: &[Group] = &[
-    Sweeps, Clusters, Tools, Simulation, Long, Spec, Endurance, Browser, Crashes,
-];
+const NODE: &[Group] = &[Sweeps, Clusters, Tools, Simulation, Long, Spec, Endurance, Browser, Crashes];
 const PAGE: &[Group] = &[Sweeps, Install, Browser, Firefox, WebKit, Crashes];
-const SERVERS: &[Group] = &[
-    Sweeps, Clusters, Tools, Long, Endurance, Containers, Package, Install, Browser,
-];
+const SERVERS: &[Group] = &[Sweeps, Clusters, Tools, Long, Endurance, Containers, Package, Install, Browser];
 const SITE: &[Group] = &[Containers, Package, Install, Browser, Firefox, WebKit];
 
 /// The deep groups that a change to a file or folder makes due. The longest matching path counts.
@@ -37,20 +33,13 @@ const PATHS: &[(&str, &[Group])] = &[
     // `ftq cluster` records its nodes, too.
     (
         "crates/browser/recorder",
-        &[
-            Sweeps, Clusters, Tools, Spec, Endurance, Install, Browser, Firefox, WebKit, Crashes,
-        ],
+        &[Sweeps, Clusters, Tools, Spec, Endurance, Install, Browser, Firefox, WebKit, Crashes],
     ),
     (
         "crates/cli/commands",
-        &[
-            Sweeps, Clusters, Tools, Simulation, Long, Spec, Endurance, Containers, Package, Install, Browser,
-        ],
+        &[Sweeps, Clusters, Tools, Simulation, Long, Spec, Endurance, Containers, Package, Install, Browser],
     ),
-    (
-        "crates/cli/tests",
-        &[Sweeps, Clusters, Tools, Long, Endurance, Containers],
-    ),
+    ("crates/cli/tests", &[Sweeps, Clusters, Tools, Long, Endurance, Containers]),
     ("crates/core", NODE),
     ("crates/own-raft", &[Sweeps, Clusters, Tools, Long, Browser]),
     ("crates/own-raft/viewer", PAGE),
@@ -80,10 +69,7 @@ const PATHS: &[(&str, &[Group])] = &[
     ("tests/tests/page/installed.rs", &[Package, Install]),
     ("www", PAGE),
     // A long test holds the answer of each question against the verdict on its edit.
-    (
-        "www/texts/en/lessons",
-        &[Sweeps, Long, Install, Browser, Firefox, WebKit, Crashes],
-    ),
+    ("www/texts/en/lessons", &[Sweeps, Long, Install, Browser, Firefox, WebKit, Crashes]),
 ];
 
 /// Returns the groups that are due since `commit` in the repository at `root`, each with its reason.
@@ -93,16 +79,10 @@ const PATHS: &[(&str, &[Group])] = &[
 pub fn due_since(root: &Path, commit: &str) -> Result<BTreeMap<Group, String>> {
     let git = |arguments: &[&str]| output(Command::new("git").args(arguments).current_dir(root));
     // Without renames, a moved file counts in both of its places.
-    let changed = git(&[
-        "diff",
-        "--name-only",
-        "--no-renames",
-        "-z",
-        "--end-of-options",
-        commit,
-        "--",
-    ])
-    .with_context(|| format!("the changes since `{commit}` are unknown; name a commit, such as `main` or `HEAD~3`"))?;
+    let changed =
+        git(&["diff", "--name-only", "--no-renames", "-z", "--end-of-options", commit, "--"]).with_context(|| {
+            format!("the changes since `{commit}` are unknown; name a commit, such as `main` or `HEAD~3`")
+        })?;
     let new = git(&["ls-files", "--others", "--exclude-standard", "-z"])?;
     Ok(due((changed + &new).split_terminator('\0')))
 }
@@ -138,10 +118,7 @@ mod tests {
     #[test]
     fn the_longest_path_counts_and_changes_add_up() {
         assert_eq!(deep(due(["docs/README.md"])), []);
-        assert_eq!(
-            deep(due(["spec/Raft.tla", "docs/operate/storage.md"])),
-            [Clusters, Tools, Spec]
-        );
+        assert_eq!(deep(due(["spec/Raft.tla", "docs/operate/storage.md"])), [Clusters, Tools, Spec]);
     }
 
     #[test]

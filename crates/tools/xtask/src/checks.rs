@@ -21,14 +21,8 @@ const TESTED_IMAGE: &str = "ftqueue-tested";
 const IMAGE_VARIABLE: &str = "FTQUEUE_IMAGE";
 
 /// The groups that need the optimized site.
-const WITH_SITE: &[Group] = &[
-    Group::Browser,
-    Group::Firefox,
-    Group::WebKit,
-    Group::Crashes,
-    Group::Containers,
-    Group::Package,
-];
+const WITH_SITE: &[Group] =
+    &[Group::Browser, Group::Firefox, Group::WebKit, Group::Crashes, Group::Containers, Group::Package];
 
 /// A stage: the groups that need it, its name and its work.
 type Row = (&'static [Group], &'static str, fn(&Checks) -> Result<()>);
@@ -67,10 +61,7 @@ const STAGES: &[Row] = &[
 
 /// Runs these groups and returns the results of their stages. Later stages run even if an earlier one fails.
 pub fn run_groups(workspace: &Workspace, groups: &[Group]) -> Stages {
-    let checks = Checks {
-        workspace: workspace.with_programs(Programs::AsForTests),
-        site: OnceCell::new(),
-    };
+    let checks = Checks { workspace: workspace.with_programs(Programs::AsForTests), site: OnceCell::new() };
     let mut stages = StageList::default();
     for (wanted_by, name, work) in STAGES {
         if wanted_by.iter().any(|group| groups.contains(group)) {
@@ -102,9 +93,7 @@ impl Checks {
     }
 
     fn build_site(&self) -> Result<()> {
-        let _ = self
-            .site
-            .set(site::make(&self.workspace, Profile::Release, Audience::Visitors)?);
+        let _ = self.site.set(site::make(&self.workspace, Profile::Release, Audience::Visitors)?);
         let mut weigh = release_tool(&self.workspace)?;
         run(weigh.arg("check-budgets").arg(self.site()?), "weighing the site")
     }
@@ -119,12 +108,7 @@ impl Checks {
     }
 
     fn crashes(&self) -> Result<()> {
-        bench::endure(
-            &self.workspace,
-            Engine::Chromium,
-            Endurance::Kills(1_000),
-            Some(self.site()?),
-        )
+        bench::endure(&self.workspace, Engine::Chromium, Endurance::Kills(1_000), Some(self.site()?))
     }
 
     fn static_program(&self) -> Result<PathBuf> {

@@ -43,12 +43,7 @@ pub fn to_prepare(workspace: &Workspace) -> Option<&'static str> {
 /// Reports whether this process may mount a disk.
 pub(crate) fn can_mount(workspace: &Workspace) -> bool {
     let folder = workspace.target.join("small-disk");
-    let succeeds = |command: &mut Command| {
-        command
-            .arg(&folder)
-            .output()
-            .is_ok_and(|output| output.status.success())
-    };
+    let succeeds = |command: &mut Command| command.arg(&folder).output().is_ok_and(|output| output.status.success());
     fs::create_dir_all(&folder).is_ok()
         && succeeds(Command::new("mount").args(["-t", "tmpfs", "-o", "size=4k", "tmpfs"]))
         && succeeds(&mut Command::new("umount"))
@@ -56,12 +51,7 @@ pub(crate) fn can_mount(workspace: &Workspace) -> bool {
 
 /// Returns the library that moves the clock of a process, in its variant for programs with threads.
 fn faketime() -> Option<PathBuf> {
-    let folders = [
-        &format!("/usr/lib/{ARCH}-linux-gnu"),
-        "/usr/lib64",
-        "/usr/lib",
-        "/usr/local/lib",
-    ];
+    let folders = [&format!("/usr/lib/{ARCH}-linux-gnu"), "/usr/lib64", "/usr/lib", "/usr/local/lib"];
     let files = folders.map(|folder| PathBuf::from(folder).join("faketime/libfaketimeMT.so.1"));
     files.into_iter().find(|file| file.is_file())
 }

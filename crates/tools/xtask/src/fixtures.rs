@@ -52,18 +52,10 @@ fn save_evaluation(workspace: &Workspace, ftq: &Path, folder: &Path) -> Result<(
 
 /// Makes the file of one run with the command in `made_by`, and returns the hashes of the run.
 fn make_one(ftq: &Path, file: &Path, kept: &Value) -> Result<Value> {
-    let line = kept["made_by"]
-        .as_str()
-        .context("the manifest has no `made_by` for this run")?;
+    let line = kept["made_by"].as_str().context("the manifest has no `made_by` for this run")?;
     // If the command writes no file, an old one must not pass for the new one.
     let _ = fs::remove_file(file);
-    json_output(
-        Command::new(ftq)
-            .args(line.split_whitespace().skip(1))
-            .arg("--json")
-            .arg("--trace")
-            .arg(file),
-    )?;
+    json_output(Command::new(ftq).args(line.split_whitespace().skip(1)).arg("--json").arg("--trace").arg(file))?;
     // `ftq fuzz` also saves the run as it was found. The tests only use the reduced run.
     let original: PathBuf = file.with_extension("original.ftq");
     let _ = fs::remove_file(original);

@@ -56,26 +56,10 @@ pub fn fuzz(workspace: &Workspace, targets: &[&str], seconds: u32) -> Result<()>
         let _ = std::fs::remove_dir_all(&folder);
         copy_corpus(workspace, "unpack", target, &folder)?;
         let fuzzer = |verb: &str, options: &[&str]| {
-            let mut command = workspace.cargo(&[
-                "fuzz",
-                verb,
-                "--sanitizer",
-                "none",
-                "--features",
-                "libfuzzer",
-                "--fuzz-dir",
-            ]);
-            command
-                .arg(&package)
-                .arg(target)
-                .arg(&folder)
-                .arg("--")
-                .args(options)
-                .env("PATH", &path);
-            run(
-                &mut command,
-                &format!("fuzzing {target} (the failing input is in fuzz/artifacts)"),
-            )
+            let mut command =
+                workspace.cargo(&["fuzz", verb, "--sanitizer", "none", "--features", "libfuzzer", "--fuzz-dir"]);
+            command.arg(&package).arg(target).arg(&folder).arg("--").args(options).env("PATH", &path);
+            run(&mut command, &format!("fuzzing {target} (the failing input is in fuzz/artifacts)"))
         };
         let limits = [SECONDS_AN_INPUT_MAX, MEGABYTES_MAX];
         let time = format!("-max_total_time={seconds}");
@@ -93,10 +77,7 @@ pub fn fuzz(workspace: &Workspace, targets: &[&str], seconds: u32) -> Result<()>
 pub fn mutants(workspace: &Workspace, options: &[String]) -> Result<()> {
     let path = tools::path_with(&tools::ensure_cargo_mutants(workspace)?)?;
     let mut command = workspace.cargo(&["mutants", "--timeout", MUTANT_SECONDS_MAX, "--output"]);
-    command
-        .arg(&workspace.target)
-        .env("PATH", path)
-        .env(sweep::VARIABLE, "1");
+    command.arg(&workspace.target).env("PATH", path).env(sweep::VARIABLE, "1");
     for package in MUTATED {
         command.args(["--package", package]);
     }
@@ -108,16 +89,6 @@ pub fn mutants(workspace: &Workspace, options: &[String]) -> Result<()> {
 
 /// Copies the saved corpus of a target into a folder (`unpack`), or the files of the folder back (`pack`).
 fn copy_corpus(workspace: &Workspace, verb: &str, target: &str, folder: &Path) -> Result<()> {
-    let mut command = workspace.cargo(&[
-        "run",
-        "--quiet",
-        "--package",
-        "fuzz",
-        "--bin",
-        "corpus",
-        "--",
-        verb,
-        target,
-    ]);
+    let mut command = workspace.cargo(&["run", "--quiet", "--package", "fuzz", "--bin", "corpus", "--", verb, target]);
     run(command.arg(folder), &format!("`corpus {verb} {target}`"))
 }

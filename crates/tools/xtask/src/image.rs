@@ -18,11 +18,7 @@ pub const NAME: &str = "ftqueue";
 pub fn to_install() -> Option<String> {
     let is_well = |program: &str, arguments: &[&str]| {
         let mut command = Command::new(program);
-        command
-            .args(arguments)
-            .stdin(Stdio::null())
-            .stdout(Stdio::null())
-            .stderr(Stdio::null());
+        command.args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         command.status().is_ok_and(|status| status.success())
     };
     if !is_well("docker", &["info"]) {
@@ -52,8 +48,6 @@ pub fn make(workspace: &Workspace, program: &Path, site: &Path, name: &str) -> R
     fs::copy(program, context.join("ftq")).with_context(|| format!("{} cannot be copied", program.display()))?;
     let mut docker = Command::new("docker");
     docker.args(["build", "--tag", name, "--file"]);
-    docker
-        .arg(workspace.root.join("deploy").join("Containerfile"))
-        .arg(&context);
+    docker.arg(workspace.root.join("deploy").join("Containerfile")).arg(&context);
     run(&mut docker, "`docker build`")
 }

@@ -13,10 +13,7 @@ use crate::tools;
 
 /// Checks that the sources are formatted.
 pub(crate) fn formatting(workspace: &Workspace) -> Result<()> {
-    run(
-        &mut workspace.cargo(&["fmt", "--all", "--check"]),
-        "`cargo fmt --check` (run `cargo fmt --all`)",
-    )
+    run(&mut workspace.cargo(&["fmt", "--all", "--check"]), "`cargo fmt --check` (run `cargo fmt --all`)")
 }
 
 /// Runs clippy on all native code, with its tests and examples.
@@ -32,9 +29,7 @@ pub(crate) fn native(workspace: &Workspace) -> Result<()> {
 pub(crate) fn wasm(workspace: &Workspace) -> Result<()> {
     ensure_target(workspace, WASM_TARGET)?;
     // Only the site for visitors splits its modules.
-    ["", "page/split,recorder/split"]
-        .into_iter()
-        .try_for_each(|features| wasm_with(workspace, features))
+    ["", "page/split,recorder/split"].into_iter().try_for_each(|features| wasm_with(workspace, features))
 }
 
 fn wasm_with(workspace: &Workspace, features: &str) -> Result<()> {
@@ -68,10 +63,7 @@ pub(crate) fn workflows(workspace: &Workspace) -> Result<()> {
     // Without names, actionlint would look for the folder `.git`, which a copy of the sources lacks.
     let folder = workspace.root.join(".github").join("workflows");
     let workflows = site::files::list(&folder)?;
-    run(
-        Command::new(actionlint).args(workflows).current_dir(folder),
-        "actionlint",
-    )
+    run(Command::new(actionlint).args(workflows).current_dir(folder), "actionlint")
 }
 
 /// Checks the types of the scripts that `scripts/tsconfig.json` lists.
@@ -96,10 +88,7 @@ pub(crate) fn library(workspace: &Workspace) -> Result<()> {
     // A package has only the files of its own folder, and not every checkout keeps symbolic links.
     for name in ["LICENSE-APACHE", "LICENSE-MIT"] {
         let text = |folder| fs::read(workspace.root.join(folder).join(name));
-        ensure!(
-            text("crates/raft-core")? == text(".")?,
-            "copy {name} to crates/raft-core"
-        );
+        ensure!(text("crates/raft-core")? == text(".")?, "copy {name} to crates/raft-core");
     }
     let mut package = workspace.cargo(&["package", "--package", "ftqueue-raft", "--allow-dirty"]);
     // Cargo's folder `package` is also that of `cargo xtask package`.

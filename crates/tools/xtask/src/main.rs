@@ -347,11 +347,7 @@ fn run_task(task: Task) -> Result<ExitCode> {
             fuzz_and_mutants::mutants(&Workspace::find()?, &task.options).map(|()| ExitCode::SUCCESS)
         }
         Task::Performance { only, no_run } => {
-            let parts = if only.is_empty() && !no_run {
-                Part::value_variants()
-            } else {
-                &only
-            };
+            let parts = if only.is_empty() && !no_run { Part::value_variants() } else { &only };
             performance::measure(&Workspace::find()?, parts).map(|()| ExitCode::SUCCESS)
         }
         Task::Speed => speed::speed(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
@@ -359,10 +355,7 @@ fn run_task(task: Task) -> Result<ExitCode> {
         Task::Pictures => bench::pictures(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Film => bench::film(&Workspace::find()?).map(|()| ExitCode::SUCCESS),
         Task::Endure(task) => endure(&task),
-        Task::Ci => test(&Test {
-            only: group::CI.to_vec(),
-            ..Test::default()
-        }),
+        Task::Ci => test(&Test { only: group::CI.to_vec(), ..Test::default() }),
     }
 }
 
@@ -383,10 +376,7 @@ fn serve(task: &Serve) -> Result<ExitCode> {
     let seconds = || started.elapsed().as_secs_f64();
     if let Some(folder) = &task.dir {
         if !folder.join("index.html").is_file() {
-            bail!(
-                "{} contains no index.html; `cargo xtask dist` writes a folder with a site",
-                folder.display()
-            );
+            bail!("{} contains no index.html; `cargo xtask dist` writes a folder with a site", folder.display());
         }
         show(Hosted::at_root(folder.clone()));
     } else if task.release {
@@ -396,14 +386,8 @@ fn serve(task: &Serve) -> Result<ExitCode> {
     } else {
         let workspace = Workspace::find()?;
         site::make_page_first(&workspace, |site| {
-            eprintln!(
-                "the page runs after {:.1} s; its timeline follows when the recorder is compiled",
-                seconds()
-            );
-            show(Hosted {
-                unfinished: &LATER_FILES,
-                ..Hosted::at_root(site.to_owned())
-            });
+            eprintln!("the page runs after {:.1} s; its timeline follows when the recorder is compiled", seconds());
+            show(Hosted { unfinished: &LATER_FILES, ..Hosted::at_root(site.to_owned()) });
         })?;
         server.finish();
         site::saved::add_file(&workspace, &layout::folder(&workspace, Audience::Developer))?;
@@ -421,21 +405,9 @@ fn dist(task: &Dist) -> Result<ExitCode> {
         let picture = workspace.root.join("docs/learn/pictures").join(layout::PREVIEW);
         layout::add_preview(&task.out, address, &picture)?;
     }
-    let is_within_budget = release_tool(&workspace)?
-        .arg("weigh")
-        .arg(&task.out)
-        .status()?
-        .success();
-    println!(
-        "the site is in {}, and all of it in one file: {}",
-        task.out.display(),
-        site::saved::FILE
-    );
-    Ok(if is_within_budget || task.ignore_budget {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
+    let is_within_budget = release_tool(&workspace)?.arg("weigh").arg(&task.out).status()?.success();
+    println!("the site is in {}, and all of it in one file: {}", task.out.display(), site::saved::FILE);
+    Ok(if is_within_budget || task.ignore_budget { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 fn make_packages() -> Result<ExitCode> {
@@ -472,22 +444,12 @@ fn build(task: &Build) -> Result<ExitCode> {
     let workspace = Workspace::find()?;
     let is_trunks_release = env::var_os("TRUNK_PROFILE").is_some_and(|profile| profile == "release");
     let profile = profile(task.release || is_trunks_release);
-    let build_in = |out: &Path| {
-        site::make_in(
-            &workspace,
-            profile,
-            Audience::Developer,
-            &GlueProgram::new(&workspace),
-            out,
-        )
-    };
+    let build_in =
+        |out: &Path| site::make_in(&workspace, profile, Audience::Developer, &GlueProgram::new(&workspace), out);
     match (&task.out, env::var_os("TRUNK_STAGING_DIR").map(PathBuf::from)) {
         (Some(out), _) => build_in(out)?,
         (None, Some(staging)) => trunk::keep_reloading(&staging, || build_in(&staging))?,
-        (None, None) => println!(
-            "the site is in {}",
-            site::make(&workspace, profile, Audience::Developer)?.display()
-        ),
+        (None, None) => println!("the site is in {}", site::make(&workspace, profile, Audience::Developer)?.display()),
     }
     Ok(ExitCode::SUCCESS)
 }
@@ -530,20 +492,12 @@ fn test(task: &Test) -> Result<ExitCode> {
     if task.keep_screenshot {
         page_tests::keep_screenshot(&workspace)?;
     }
-    Ok(if stages.all_passed() {
-        ExitCode::SUCCESS
-    } else {
-        ExitCode::FAILURE
-    })
+    Ok(if stages.all_passed() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 fn fuzz(task: &Fuzz) -> Result<ExitCode> {
     let only: Vec<&str> = task.target.iter().map(String::as_str).collect();
-    let targets = if only.is_empty() {
-        &fuzz_and_mutants::FUZZ_TARGETS
-    } else {
-        &only[..]
-    };
+    let targets = if only.is_empty() { &fuzz_and_mutants::FUZZ_TARGETS } else { &only[..] };
     fuzz_and_mutants::fuzz(&Workspace::find()?, targets, task.seconds)?;
     Ok(ExitCode::SUCCESS)
 }
@@ -573,12 +527,7 @@ fn endure(task: &Endure) -> Result<ExitCode> {
         Some(minutes) => Endurance::Minutes(minutes),
         None => Endurance::Kills(task.kills),
     };
-    bench::endure(
-        &Workspace::find()?,
-        Engine::named(&task.engine),
-        endurance,
-        task.dir.as_deref(),
-    )?;
+    bench::endure(&Workspace::find()?, Engine::named(&task.engine), endurance, task.dir.as_deref())?;
     Ok(ExitCode::SUCCESS)
 }
 

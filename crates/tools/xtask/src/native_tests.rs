@@ -49,10 +49,7 @@ pub(crate) fn with_tools(workspace: &Workspace) -> Result<()> {
     let outcome = run(&mut nextest, "nextest");
     print!("{left_out}");
     outcome?;
-    ensure!(
-        left_out.is_empty() || env::var_os("CI").is_none(),
-        "CI must run all tests, but lacks a tool"
-    );
+    ensure!(left_out.is_empty() || env::var_os("CI").is_none(), "CI must run all tests, but lacks a tool");
     Ok(())
 }
 

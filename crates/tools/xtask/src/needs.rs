@@ -31,14 +31,9 @@ pub(crate) fn provide(workspace: &Workspace, reason: &str) -> Result<()> {
         "needs Python" => tools::ensure_python_packages(workspace),
         "needs Go and Python" => provide(workspace, "needs Go").and_then(|()| provide(workspace, "needs Python")),
         "needs GNU tar" => packages::ensure("tar").and_then(|()| packages::ensure("gzip")),
-        "needs IPv6" => TcpListener::bind("[::1]:0")
-            .map(drop)
-            .context("this machine has no IPv6"),
+        "needs IPv6" => TcpListener::bind("[::1]:0").map(drop).context("this machine has no IPv6"),
         "needs root" => {
-            ensure!(
-                endurance::can_mount(workspace),
-                "be root on Linux, with the right to mount disks"
-            );
+            ensure!(endurance::can_mount(workspace), "be root on Linux, with the right to mount disks");
             packages::ensure_from("ip", "iproute2")
         }
         _ => match PROGRAMS.iter().find(|(known, ..)| *known == reason) {

@@ -121,10 +121,7 @@ fn zip_site(site: &Path, folder: &Path) -> Result<PathBuf> {
 fn archive(tree: &Path, origin: &Origin) -> Result<PathBuf> {
     let (folder, name) = tree.parent().zip(tree.file_name()).context("the tree has no name")?;
     // The archive lists no folders. Otherwise, tar would set the modes of the user's existing folders, such as `~/.local/share`.
-    let paths: Vec<_> = files::list(tree)?
-        .iter()
-        .map(|path| Path::new(name).join(path))
-        .collect();
+    let paths: Vec<_> = files::list(tree)?.iter().map(|path| Path::new(name).join(path)).collect();
     let archive = tree.with_added_extension("tar.gz");
     pack(folder, &paths, origin, &archive)?;
     Ok(archive)
@@ -133,18 +130,12 @@ fn archive(tree: &Path, origin: &Origin) -> Result<PathBuf> {
 /// Packs these paths of `folder`. The archive does not depend on who packs it, or when.
 fn pack(folder: &Path, paths: &[PathBuf], origin: &Origin, archive: &Path) -> Result<()> {
     let mut tar = Command::new("tar");
-    tar.args([
-        "--owner=0",
-        "--group=0",
-        "--numeric-owner",
-        "--mode=u=rwX,go=rX",
-        "--sort=name",
-    ])
-    .arg(format!("--mtime=@{}", origin.seconds))
-    .args(["--gzip", "--create", "--file"])
-    .arg(archive)
-    .arg("--directory")
-    .arg(folder);
+    tar.args(["--owner=0", "--group=0", "--numeric-owner", "--mode=u=rwX,go=rX", "--sort=name"])
+        .arg(format!("--mtime=@{}", origin.seconds))
+        .args(["--gzip", "--create", "--file"])
+        .arg(archive)
+        .arg("--directory")
+        .arg(folder);
     run(tar.args(paths), "packing with GNU tar")
 }
 
@@ -156,21 +147,14 @@ pub fn check(packages: &Packages, into: &Path) -> Result<()> {
     files::remove(into)?;
     fs::create_dir_all(into)?;
     let mut tar = Command::new("tar");
-    tar.args(["--strip-components=1", "--extract", "--file"])
-        .arg(&packages.archive);
+    tar.args(["--strip-components=1", "--extract", "--file"]).arg(&packages.archive);
     run(tar.arg("--directory").arg(into), "unpacking the archive")?;
     let debian = into.join("debian");
     fs::create_dir_all(&debian)?;
     let mut ar = Command::new("ar");
-    run(
-        ar.arg("x").arg(&packages.debian).current_dir(&debian),
-        "unpacking the Debian package",
-    )?;
+    run(ar.arg("x").arg(&packages.debian).current_dir(&debian), "unpacking the Debian package")?;
     let mut tar = Command::new("tar");
-    run(
-        tar.args(["--extract", "--file", "data.tar.gz"]).current_dir(&debian),
-        "unpacking the package's files",
-    )?;
+    run(tar.args(["--extract", "--file", "data.tar.gz"]).current_dir(&debian), "unpacking the package's files")?;
     let third_party = Path::new(DOC).join(THIRD_PARTY);
     for path in [Path::new("bin/ftq"), &third_party] {
         if fs::read(debian.join("usr").join(path))? != fs::read(into.join(path))? {
@@ -189,14 +173,7 @@ pub fn check(packages: &Packages, into: &Path) -> Result<()> {
 
 fn check_notices(notices: &str) -> Result<()> {
     // One of each kind: a crate of the program, of the page and of the recorder, two C libraries and a font.
-    for library in [
-        "\nrustls ",
-        "\nleptos ",
-        "\nfastcdc ",
-        "\nmusl",
-        "(LICENSE-BoringSSL)",
-        "Bitstream Vera",
-    ] {
+    for library in ["\nrustls ", "\nleptos ", "\nfastcdc ", "\nmusl", "(LICENSE-BoringSSL)", "Bitstream Vera"] {
         if !notices.contains(library) {
             bail!("{THIRD_PARTY} does not name {}", library.trim());
         }
@@ -277,12 +254,7 @@ mod tests {
             assert!(home.join(".local/share/man/man1/ftq.1").is_file());
         }
         for path in &private {
-            assert_eq!(
-                fs::metadata(path).unwrap().permissions().mode() & 0o777,
-                0o700,
-                "{}",
-                path.display()
-            );
+            assert_eq!(fs::metadata(path).unwrap().permissions().mode() & 0o777, 0o700, "{}", path.display());
         }
     }
 }

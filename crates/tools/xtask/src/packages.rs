@@ -20,11 +20,7 @@ pub(crate) fn install(packages: &[&str]) -> Result<()> {
     eprintln!("installing {}", packages.join(" and "));
     let apt = |arguments: &[&str]| {
         let mut command = Command::new("apt-get");
-        command
-            .args(arguments)
-            .env("DEBIAN_FRONTEND", "noninteractive")
-            .stdin(Stdio::null())
-            .stdout(Stdio::null());
+        command.args(arguments).env("DEBIAN_FRONTEND", "noninteractive").stdin(Stdio::null()).stdout(Stdio::null());
         run(&mut command, "installing packages")
     };
     apt(&["update", "--quiet"])?;
@@ -61,9 +57,7 @@ pub(crate) fn is_debian() -> bool {
 /// Reports whether this system is Ubuntu, or based on it. Its packages of Chromium and Firefox only install snaps.
 pub(crate) fn is_ubuntu() -> bool {
     let release = fs::read_to_string("/etc/os-release").unwrap_or_default();
-    release
-        .lines()
-        .any(|line| line.starts_with("ID") && line.contains("ubuntu"))
+    release.lines().any(|line| line.starts_with("ID") && line.contains("ubuntu"))
 }
 
 /// Reports whether this program can install Debian packages. Only root can.

@@ -88,10 +88,8 @@ pub const IN_FIREFOX: &[&str] = &[
 ];
 
 /// The tests that run in WebKitGTK.
-pub const IN_WEBKIT: &[&str] = &[
-    "engines::a_visit",
-    "saved_page::a_file_saves_its_episode_its_lesson_and_its_comparison_again",
-];
+pub const IN_WEBKIT: &[&str] =
+    &["engines::a_visit", "saved_page::a_file_saves_its_episode_its_lesson_and_its_comparison_again"];
 
 /// The test of an installed `ftq`.
 pub const INSTALLED: &str = "installed::an_installed_program_shows_a_leader";
@@ -118,19 +116,16 @@ const DOCS_SCREENSHOT: &str = "docs/learn/pictures";
 
 /// Runs the journeys on this site.
 pub(crate) fn journeys(workspace: &Workspace, site: &Path) -> Result<()> {
-    run(
-        on_site(workspace, Engine::Chromium, site)?.args(JOURNEYS),
-        "the journeys",
-    )
+    run(on_site(workspace, Engine::Chromium, site)?.args(JOURNEYS), "the journeys")
 }
 
 /// Runs all tests for this browser on the optimized site.
 pub(crate) fn all(workspace: &Workspace, engine: Engine, site: &Path) -> Result<()> {
     let mut command = on_site(workspace, engine, site)?;
     match engine {
-        Engine::Chromium => command
-            .env(AXE_VARIABLE, tools::axe(workspace)?)
-            .env(SCREENSHOT_VARIABLE, screenshot(workspace)),
+        Engine::Chromium => {
+            command.env(AXE_VARIABLE, tools::axe(workspace)?).env(SCREENSHOT_VARIABLE, screenshot(workspace))
+        }
         Engine::Firefox => command.args(IN_FIREFOX),
         Engine::WebKit => command.args(IN_WEBKIT),
     };
@@ -141,19 +136,13 @@ pub(crate) fn all(workspace: &Workspace, engine: Engine, site: &Path) -> Result<
 pub(crate) fn installed(workspace: &Workspace, folder: &Path) -> Result<()> {
     let mut command = command(workspace, Engine::Chromium)?;
     command.env(INSTALLED_VARIABLE, folder.join("bin").join("ftq"));
-    run(
-        command.args(["--ignored", "--exact", INSTALLED]),
-        "the test of the installed program",
-    )
+    run(command.args(["--ignored", "--exact", INSTALLED]), "the test of the installed program")
 }
 
 /// Starts `cargo xtask serve`, and checks its page.
 pub(crate) fn served(workspace: &Workspace) -> Result<()> {
     let mut command = command(workspace, Engine::Chromium)?;
-    run(
-        command.args(["--ignored", "--nocapture", "--exact", SERVED]),
-        "the test of `cargo xtask serve`",
-    )
+    run(command.args(["--ignored", "--nocapture", "--exact", SERVED]), "the test of `cargo xtask serve`")
 }
 
 /// Returns a command that takes the whole names of tests. Without names, it runs all.
@@ -181,10 +170,7 @@ pub fn keep_screenshot(workspace: &Workspace) -> Result<()> {
         std::fs::read_dir(&taken).with_context(|| format!("{} was not made by the tests", taken.display()))?
     {
         let picture = picture?;
-        std::fs::copy(
-            picture.path(),
-            workspace.root.join(DOCS_SCREENSHOT).join(picture.file_name()),
-        )?;
+        std::fs::copy(picture.path(), workspace.root.join(DOCS_SCREENSHOT).join(picture.file_name()))?;
     }
     println!("{DOCS_SCREENSHOT} has the tests' latest pictures");
     Ok(())

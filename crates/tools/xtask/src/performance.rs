@@ -67,18 +67,12 @@ impl Part {
             command
         };
         let evaluate = |what: &str, flags: &str| {
-            run(
-                &mut ftq(&format!("evaluate {what} --out {what}{flags}")),
-                "`ftq evaluate`",
-            )?;
+            run(&mut ftq(&format!("evaluate {what} --out {what}{flags}")), "`ftq evaluate`")?;
             scenarios(&folder.join(what).join("evaluation.json"))
         };
         let figures = folder.join("figures.txt");
         if matches!(self, Part::Core | Part::Servers) {
-            run(
-                &mut cargo("build --quiet --release --bin ftq-peers"),
-                "compiling ftq-peers",
-            )?;
+            run(&mut cargo("build --quiet --release --bin ftq-peers"), "compiling ftq-peers")?;
         }
         Ok(match self {
             Part::Core => json!({ "bench": json_of(&mut ftq("bench core --peers --json"))? }),
@@ -118,11 +112,8 @@ pub fn measure(workspace: &Workspace, parts: &[Part]) -> Result<()> {
         files::remove(&folder)?;
         fs::create_dir_all(&folder).with_context(|| format!("{} cannot be created", folder.display()))?;
         let mut result = part.measure(workspace, &folder)?;
-        let commit = site::workspace::output(
-            Command::new("git")
-                .args(["describe", "--always", "--dirty"])
-                .current_dir(root),
-        );
+        let commit =
+            site::workspace::output(Command::new("git").args(["describe", "--always", "--dirty"]).current_dir(root));
         result["commit"] = json!(commit.as_deref().map(str::trim).ok());
         result["machine"] = json!(machine());
         write(&part.file(root), &format!("{result:#}\n"))?;
@@ -189,9 +180,7 @@ fn numbers(text: &str) -> BTreeMap<String, f64> {
 /// Returns the document in `file`, with `text` between its two marking lines.
 fn with_figures(file: &Path, text: &str) -> Result<String> {
     let document = read(file)?;
-    let around = document
-        .split_once(BEGIN)
-        .and_then(|(before, rest)| Some((before, rest.split_once(END)?.1)));
+    let around = document.split_once(BEGIN).and_then(|(before, rest)| Some((before, rest.split_once(END)?.1)));
     let (before, after) =
         around.with_context(|| format!("{} lacks the lines {BEGIN:?} and {END:?}", file.display()))?;
     Ok(format!("{before}{BEGIN}\n{text}\n{END}{after}"))

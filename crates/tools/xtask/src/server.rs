@@ -39,12 +39,7 @@ pub struct Hosted {
 impl Hosted {
     /// Returns this folder at the root of the server, with no caching.
     pub fn at_root(folder: PathBuf) -> Hosted {
-        Hosted {
-            folder,
-            path: "/".to_owned(),
-            is_immutable: false,
-            unfinished: &[],
-        }
+        Hosted { folder, path: "/".to_owned(), is_immutable: false, unfinished: &[] }
     }
 }
 
@@ -86,11 +81,7 @@ impl SiteServer {
             let shared = Arc::clone(&shared);
             move || accept(&listener, &shared)
         });
-        Ok(SiteServer {
-            port,
-            shared,
-            accepting: Some(accepting),
-        })
+        Ok(SiteServer { port, shared, accepting: Some(accepting) })
     }
 
     /// Returns the port that the server listens on.

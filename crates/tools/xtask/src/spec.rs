@@ -41,10 +41,7 @@ const RECORDED_RUNS: [(&str, Option<(&str, &str)>); 5] = [
     ("tests/recorded/restart.ftq", None),
     ("tests/recorded/wipe.ftq", None),
     // It lacks `rejoin_as_learner`, so its wiped node acknowledges entries as if it had lost nothing.
-    (
-        "tests/released/7503e0a/branch.ftqr",
-        Some(("Send", "Node 2  Sent message 2-2-2 to Node 1: log matches")),
-    ),
+    ("tests/released/7503e0a/branch.ftqr", Some(("Send", "Node 2  Sent message 2-2-2 to Node 1: log matches"))),
 ];
 
 /// A run in which a candidate counts a vote that no node has given.
@@ -76,12 +73,7 @@ const RULES: &[(&str, &[&str], u64, &str)] = &[
     ("persist_vote", &["Restart", "Send"], 1, ""),
     ("compare_logs_before_voting", &["Vote", "Send"], 25, ""),
     ("full_majority", &["Lead", "Campaign"], 1, ""),
-    (
-        "refuse_stale_append",
-        &["Extend", "Truncate", "Learn", "Install", "Send"],
-        26,
-        "",
-    ),
+    ("refuse_stale_append", &["Extend", "Truncate", "Learn", "Install", "Send"], 26, ""),
     ("check_previous_entry", &["Extend", "Truncate", "Learn", "Send"], 0, ""),
     ("check_previous_entry_of_heartbeats", &["Learn", "Send"], 25, ""),
     ("truncate_only_on_conflict", &["Truncate"], 0, ""),
@@ -176,8 +168,7 @@ fn reject_invented_vote(tlc: &Tlc) -> Result<()> {
 /// A run cannot be exported, or is rejected.
 pub fn check_runs(workspace: &Workspace, tlc: &Tlc, runs: &[PathBuf]) -> Result<()> {
     let ftq = workspace.program("ftq", "ftq")?;
-    runs.iter()
-        .try_for_each(|run| accept(tlc, &ftq, run, &run.to_string_lossy()))
+    runs.iter().try_for_each(|run| accept(tlc, &ftq, run, &run.to_string_lossy()))
 }
 
 fn accept(tlc: &Tlc, ftq: &Path, run: &Path, name: &str) -> Result<()> {
@@ -215,10 +206,7 @@ fn reject_without(
             "{name} must fail at a wrong step before any harm, and is {verdict}"
         );
         if let Verdict::Rejected { action, event, .. } = &verdict {
-            ensure!(
-                actions.contains(&action.as_str()),
-                "{name} must fail at one of {actions:?}, and is {verdict}"
-            );
+            ensure!(actions.contains(&action.as_str()), "{name} must fail at one of {actions:?}, and is {verdict}");
             let at: f64 = event.split(' ').next().unwrap_or_default().parse()?;
             ensure!(
                 objection.is_some_and(|objection| objection <= at),
@@ -235,23 +223,14 @@ fn reject_without(
 fn simulate(tlc: &Tlc, ftq: &Path, seed: u64, flags: &[&str]) -> Result<(PathBuf, Option<f64>)> {
     let file = tlc.folder().join("run.ftq");
     let mut command = Command::new(ftq);
-    command
-        .args(["sim", "--json", "--seed", &seed.to_string()])
-        .args(RUN_FLAGS)
-        .args(flags);
+    command.args(["sim", "--json", "--seed", &seed.to_string()]).args(RUN_FLAGS).args(flags);
     let result: Value = serde_json::from_slice(&run_ftq(command.arg("--trace").arg(&file))?)?;
     let (wrong_step, violation) = (&result["wrong_step"]["at"], &result["violations"][0]["at"]);
     Ok((file, wrong_step.as_f64().or(violation.as_f64())))
 }
 
 fn judge(tlc: &Tlc, ftq: &Path, run: &Path) -> Result<Verdict> {
-    run_ftq(
-        Command::new(ftq)
-            .args(["export", "--to", "tla", "--out"])
-            .arg(tlc.run_module())
-            .arg("--")
-            .arg(run),
-    )?;
+    run_ftq(Command::new(ftq).args(["export", "--to", "tla", "--out"]).arg(tlc.run_module()).arg("--").arg(run))?;
     tlc.check_run()
 }
 

@@ -15,13 +15,8 @@ const BASELINE: &str = "e3649d1";
 /// The run with all faults: its seed and number of nodes. The Worker's test `events_a_second` simulates the same run.
 const WITH_FAULTS: (&str, &str) = ("3", "5");
 /// The other runs that both commits simulate: the seed and the number of nodes of each, and its faults.
-const OTHER_RUNS: [((&str, &str), &str); 5] = [
-    (("11", "5"), "all"),
-    (("3", "3"), "none"),
-    (("3", "5"), "none"),
-    (("11", "5"), "none"),
-    (("3", "9"), "none"),
-];
+const OTHER_RUNS: [((&str, &str), &str); 5] =
+    [(("11", "5"), "all"), (("3", "3"), "none"), (("3", "5"), "none"), (("11", "5"), "none"), (("3", "9"), "none")];
 /// How often each commit simulates each run. The commits take turns, so a change in the machine's speed affects both.
 const ROUNDS: usize = 7;
 
@@ -52,11 +47,7 @@ fn figures(workspace: &Workspace) -> Result<Figures> {
     let ftq = compile_this_commit(workspace)?;
     let baseline_ftq = compile_baseline(workspace)?;
     let with_faults = compare(&baseline_ftq, &ftq, WITH_FAULTS, "all")?;
-    Ok(Figures {
-        ftq,
-        baseline_ftq,
-        with_faults,
-    })
+    Ok(Figures { ftq, baseline_ftq, with_faults })
 }
 
 /// Returns the median speed of `ftq` with five nodes, all faults and checks, and 100 operations a second.
@@ -89,10 +80,7 @@ pub fn speed(workspace: &Workspace) -> Result<()> {
 /// Compares the commits in the other runs too, and prints a table of all runs.
 fn print_comparisons(figures: &Figures) -> Result<()> {
     println!("events a second (600 s, median of {ROUNDS} pairs):");
-    println!(
-        "seed  nodes  faults  {BASELINE:>12}  {:>12}  ratio  events",
-        "this commit"
-    );
+    println!("seed  nodes  faults  {BASELINE:>12}  {:>12}  ratio  events", "this commit");
     print_row(WITH_FAULTS, "all", &figures.with_faults);
     let mut product = figures.with_faults.ratio;
     for (scenario, faults) in OTHER_RUNS {
@@ -127,12 +115,7 @@ fn compare(earlier: &Path, here: &Path, scenario: (&str, &str), faults: &str) ->
         ratios.push(here.events_a_second() / earlier.events_a_second());
         events = (earlier.events, here.events);
     }
-    Ok(Comparison {
-        baseline: median(&mut before),
-        here: median(&mut now),
-        ratio: median(&mut ratios),
-        events,
-    })
+    Ok(Comparison { baseline: median(&mut before), here: median(&mut now), ratio: median(&mut ratios), events })
 }
 
 fn median(figures: &mut [f64]) -> f64 {
@@ -160,15 +143,8 @@ fn simulate(ftq: &Path, (seed, nodes): (&str, &str), faults: &str) -> Result<Sim
     command.args(["sim", "--seed", seed, "--nodes", nodes, "--faults", faults]);
     let output = output_of(command.args(["--rate", "100", "--seconds", "600", "--json"]))?;
     let figures: serde_json::Value = serde_json::from_str(&output).context("`ftq sim --json` printed no JSON")?;
-    let figure = |name: &str| {
-        figures[name]
-            .as_f64()
-            .with_context(|| format!("`ftq sim --json` printed no {name}"))
-    };
-    Ok(Simulation {
-        events: figure("events")?,
-        wall_seconds: figure("wall_seconds")?,
-    })
+    let figure = |name: &str| figures[name].as_f64().with_context(|| format!("`ftq sim --json` printed no {name}"));
+    Ok(Simulation { events: figure("events")?, wall_seconds: figure("wall_seconds")? })
 }
 
 /// Compiles the `ftq` of this commit, and returns its path.
@@ -199,10 +175,7 @@ fn compile(workspace: &Workspace, tree: PathBuf, target: PathBuf) -> Result<Path
     let mut cargo = workspace.cargo(&["build", "--quiet", "--release", "--bin", "ftq"]);
     run(
         // The simulator needs no page, and without one `ftq` compiles faster.
-        cargo
-            .current_dir(tree)
-            .env("CARGO_TARGET_DIR", &target)
-            .env("FTQUEUE_SITE", ""),
+        cargo.current_dir(tree).env("CARGO_TARGET_DIR", &target).env("FTQUEUE_SITE", ""),
         "compiling ftq",
     )?;
     Ok(target.join("release").join("ftq"))
@@ -226,11 +199,7 @@ fn output_of(command: &mut Command) -> Result<String> {
     let output = command.output().context("a measurement cannot be started")?;
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     if !output.status.success() {
-        bail!(
-            "a measurement failed:\n{}{}",
-            text(&output.stdout),
-            text(&output.stderr)
-        );
+        bail!("a measurement failed:\n{}{}", text(&output.stdout), text(&output.stderr));
     }
     Ok(text(&output.stdout))
 }

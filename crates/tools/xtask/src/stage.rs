@@ -78,11 +78,7 @@ impl Stages {
         if let Some(error) = &error {
             eprintln!("error: {error}");
         }
-        self.finished.push(Stage {
-            name,
-            took: started.elapsed(),
-            error,
-        });
+        self.finished.push(Stage { name, took: started.elapsed(), error });
     }
 
     /// Reports whether every stage has passed.
@@ -139,11 +135,7 @@ mod tests {
         plan.add("first", Box::new(|| bail!("it broke")));
         plan.add("second", Box::new(|| Ok(())));
         let stages = plan.run();
-        let results: Vec<_> = stages
-            .finished
-            .iter()
-            .map(|stage| (stage.name, stage.error.as_deref()))
-            .collect();
+        let results: Vec<_> = stages.finished.iter().map(|stage| (stage.name, stage.error.as_deref())).collect();
         assert_eq!(results, [("first", Some("it broke")), ("second", None)]);
         assert!(!stages.all_passed());
     }

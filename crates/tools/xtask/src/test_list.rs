@@ -53,9 +53,7 @@ pub fn all(root: &Path) -> Result<Vec<Test>> {
 fn in_source(file: &Path, source: &str) -> Vec<Test> {
     let (mut tests, mut is_test, mut ignored) = (Vec::new(), false, None);
     for line in source.lines().map(str::trim) {
-        is_test |= ["#[test]", "#[tokio::test", "#[wasm_bindgen_test"]
-            .iter()
-            .any(|mark| line.starts_with(mark));
+        is_test |= ["#[test]", "#[tokio::test", "#[wasm_bindgen_test"].iter().any(|mark| line.starts_with(mark));
         if line.starts_with("#[ignore") {
             ignored = Some(line.split('"').nth(1).unwrap_or_default().to_owned());
         }
@@ -85,17 +83,10 @@ mod tests {
             "#[test]\n#[ignore]\nfn e() {}",
         ];
         let tests = in_source(Path::new("a.rs"), &source.join("\n"));
-        let found = tests
-            .iter()
-            .map(|test| (&*test.name, test.ignored.is_some(), test.deep_group()));
+        let found = tests.iter().map(|test| (&*test.name, test.ignored.is_some(), test.deep_group()));
         assert_eq!(
             Vec::from_iter(found),
-            [
-                ("a", true, Some(("needs Go", Group::Tools))),
-                ("c", false, None),
-                ("d", true, None),
-                ("e", true, None)
-            ]
+            [("a", true, Some(("needs Go", Group::Tools))), ("c", false, None), ("d", true, None), ("e", true, None)]
         );
     }
 }

@@ -45,9 +45,6 @@ mod tests {
         assert_eq!(reload_script(ours), None);
         let added =
             "<script>open('{{__TRUNK_ADDRESS__}}', '{{__TRUNK_WS_BASE__}}');\nicon.innerHTML = '';</script></body>";
-        assert_eq!(
-            reload_script(&ours.replace("</body>", added)).unwrap(),
-            "open(location.host, '/');"
-        );
+        assert_eq!(reload_script(&ours.replace("</body>", added)).unwrap(), "open(location.host, '/');");
     }
 }

@@ -77,24 +77,15 @@ fn split_name(line: &str) -> (String, Vec<&str>) {
     let in_cell = in_cell.filter(|(name, _)| words(name).filter(|word| is_number(word)).count() <= 1);
     if let Some((name, rest)) = before_colon.or(in_list).or(in_brackets).or(in_cell) {
         // As in "Leader (term 8): 1 1 4".
-        let with_details = name
-            .split_once('(')
-            .filter(|(_, after)| words(after).any(|word| key_of(word).is_some()));
+        let with_details = name.split_once('(').filter(|(_, after)| words(after).any(|word| key_of(word).is_some()));
         let (name, details) = with_details.unwrap_or((name, ""));
-        return (
-            Vec::from_iter(name.split_whitespace()).join(" "),
-            words(rest).chain(words(details)).collect(),
-        );
+        return (Vec::from_iter(name.split_whitespace()).join(" "), words(rest).chain(words(details)).collect());
     }
     let all: Vec<&str> = words(line).collect();
     let of_name = |word: &&&str| word.starts_with(char::is_alphabetic) && key_of(word).is_none();
     // A name ends with its number.
     let numbered = all.iter().position(|word| word.contains(char::is_numeric));
-    let mut length = all
-        .iter()
-        .take(numbered.map_or(usize::MAX, |at| at + 1))
-        .take_while(of_name)
-        .count();
+    let mut length = all.iter().take(numbered.map_or(usize::MAX, |at| at + 1)).take_while(of_name).count();
     length += usize::from(length == 1 && is_node_word(all[0]) && all.get(1).is_some_and(|word| is_number(word)));
     // Figure 7 has a "leader for term 8".
     let name: Vec<&str> = all[..length].iter().copied().filter(|word| *word != "for").collect();
@@ -103,18 +94,11 @@ fn split_name(line: &str) -> (String, Vec<&str>) {
 
 pub(super) fn read_row(line: &str) -> Result<Row, String> {
     const GAP: &str = "An entry is missing between two others. A log has no gaps (§5.3).";
-    let cells: Vec<&str> = line
-        .split(is_border)
-        .map(str::trim)
-        .skip_while(|cell| !is_number(cell))
-        .collect();
+    let cells: Vec<&str> = line.split(is_border).map(str::trim).skip_while(|cell| !is_number(cell)).collect();
     if cells.windows(2).any(|pair| pair[0].is_empty() && is_number(pair[1])) {
         return Err(GAP.to_owned());
     }
-    let groups = line
-        .split(['(', '[', '{'])
-        .skip(1)
-        .filter_map(|it| it.split_once([')', ']', '}']));
+    let groups = line.split(['(', '[', '{']).skip(1).filter_map(|it| it.split_once([')', ']', '}']));
     let is_pair = |inside: &str| words(inside).map(is_number).eq([true, true]);
     if groups.filter(|(inside, _)| is_pair(inside)).count() > 1 {
         return Err("These entries are pairs of numbers. Write only the term of each entry.".to_owned());
@@ -166,10 +150,7 @@ pub(super) fn read_row(line: &str) -> Result<Row, String> {
 }
 
 fn number(word: &str, least: u8) -> Result<u8, String> {
-    let number = word
-        .parse()
-        .ok()
-        .filter(|number| (least..=GIVEN_TERM_MAX).contains(number));
+    let number = word.parse().ok().filter(|number| (least..=GIVEN_TERM_MAX).contains(number));
     number.ok_or_else(|| {
         let word = shown(word);
         format!("“{word}” is no number from {least} to {GIVEN_TERM_MAX}. Write only the term of each entry, with spaces between them.")

@@ -40,9 +40,7 @@ fn within_term<const N: usize>(start: [Node; N], term: u8) -> HashSet<[Node; N]>
     while let Some(nodes) = open.pop() {
         let is_majority = |fits: &dyn Fn(&Node) -> bool| nodes.iter().filter(|node| fits(node)).count() * 2 > N;
         let candidates = Vec::from_iter((0..N as u8).filter(|row| nodes[usize::from(*row)].vote == Some(*row)));
-        let leader = candidates
-            .iter()
-            .find(|row| is_majority(&|node| node.vote == Some(**row)));
+        let leader = candidates.iter().find(|row| is_majority(&|node| node.vote == Some(**row)));
         for (row, node) in nodes.into_iter().enumerate() {
             let voting = |vote| node.in_term(term, vote);
             let mut steps = vec![Node { commit: 0, ..node }];
@@ -55,10 +53,7 @@ fn within_term<const N: usize>(start: [Node; N], term: u8) -> HashSet<[Node; N]>
                 // Even the leader's own disk gets its entries in this way, so it can lag behind.
                 let sent = leader.log.map(|entry| if entry == 0 { term } else { entry });
                 let is_committed = |at: &usize| sent[*at] == term && is_majority(&|node| node.log[*at] == term);
-                let known = (0..LENGTH)
-                    .filter(is_committed)
-                    .map(|at| at as u8 + 1)
-                    .fold(leader.commit, u8::max);
+                let known = (0..LENGTH).filter(is_committed).map(|at| at as u8 + 1).fold(leader.commit, u8::max);
                 for (part, told) in (1..=LENGTH).flat_map(|part| (0..=known).map(move |told| (part, told))) {
                     let mut next = voting(node.vote);
                     if next.log[..part] != sent[..part] {
@@ -138,15 +133,10 @@ fn compare<const N: usize>(terms: u8, stride: usize) {
     let (states, mut random) = (reachable::<N>(terms), ChaCha8Rng::seed_from_u64(0));
     let mut by_logs: BTreeMap<Vec<Log>, Vec<&[Node; N]>> = BTreeMap::new();
     for nodes in &states {
-        by_logs
-            .entry(nodes.iter().map(Node::entries).collect())
-            .or_default()
-            .push(nodes);
+        by_logs.entry(nodes.iter().map(Node::entries).collect()).or_default().push(nodes);
     }
     let mut counts: BTreeMap<(bool, Option<bool>), usize> = BTreeMap::new();
-    let sorted = states
-        .iter()
-        .filter(|nodes| nodes.is_sorted_by_key(|node| (node.log, node.commit, node.term)));
+    let sorted = states.iter().filter(|nodes| nodes.is_sorted_by_key(|node| (node.log, node.commit, node.term)));
     for (number, nodes) in sorted.step_by(stride).enumerate() {
         for typed in [typed(nodes), varied(nodes, terms, &mut random)] {
             let mut same_logs = by_logs.get(&crate::logs_in(&typed)).into_iter().flatten();
@@ -166,10 +156,7 @@ fn compare<const N: usize>(terms: u8, stride: usize) {
         }
     }
     let undecided: usize = counts.iter().filter(|((_, it), _)| it.is_none()).map(|it| it.1).sum();
-    println!(
-        "{N} nodes, {terms} terms, {} states; (reached, answer): {counts:?}",
-        states.len()
-    );
+    println!("{N} nodes, {terms} terms, {} states; (reached, answer): {counts:?}", states.len());
     // Many of these have a leader that stands in the next term without a restart. The model allows that, and real nodes do not.
     assert!(undecided * 4 < counts.values().sum(), "{counts:?}");
 }

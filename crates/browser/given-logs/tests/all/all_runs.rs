@@ -10,19 +10,13 @@ use rand::{RngExt, SeedableRng};
 use crate::{Log, assert_witnesses_replay, given, safe_lengths};
 
 fn can_win(logs: &[Log], log: &Log) -> bool {
-    let voters = logs
-        .iter()
-        .filter(|own| (own.last(), own.len()) <= (log.last(), log.len()));
+    let voters = logs.iter().filter(|own| (own.last(), own.len()) <= (log.last(), log.len()));
     voters.count() * 2 > logs.len()
 }
 
 /// Returns the log of a follower after an append with these entries.
 fn after_append(own: &Log, entries: &[u8]) -> Log {
-    if own.starts_with(entries) {
-        own.clone()
-    } else {
-        entries.to_vec()
-    }
+    if own.starts_with(entries) { own.clone() } else { entries.to_vec() }
 }
 
 /// A log of at most three entries, filled up with zeros. Millions of them are copied and compared.
@@ -70,44 +64,25 @@ fn choices<T: Clone>(items: &[T], count: usize) -> Vec<Vec<T>> {
         return vec![Vec::new()];
     }
     let from = |first: usize| {
-        choices(&items[first..], count - 1)
-            .into_iter()
-            .map(move |rest| [&items[first..=first], &rest].concat())
+        choices(&items[first..], count - 1).into_iter().map(move |rest| [&items[first..=first], &rest].concat())
     };
     (0..items.len()).flat_map(from).collect()
 }
 
 fn reachable(start: Vec<Log>, terms: std::ops::RangeInclusive<u8>, length: usize) -> BTreeSet<Vec<Log>> {
-    terms.fold(BTreeSet::from([start]), |states, term| {
-        after_term(&states, term, length)
-    })
+    terms.fold(BTreeSet::from([start]), |states, term| after_term(&states, term, length))
 }
 
 #[test]
 fn small_logs_are_called_possible_exactly_if_some_run_reaches_them() {
-    let sizes = [
-        (1, 3, 3),
-        (2, 3, 4),
-        (3, 3, 4),
-        (4, 2, 4),
-        (5, 2, 4),
-        (6, 1, 5),
-        (7, 1, 6),
-    ];
+    let sizes = [(1, 3, 3), (2, 3, 4), (3, 3, 4), (4, 2, 4), (5, 2, 4), (6, 1, 5), (7, 1, 6)];
     for &(nodes, length, terms) in sweep::size(&[(1, 3, 3), (2, 3, 4), (3, 2, 3)][..], &sizes) {
         let reached = reachable(vec![Log::new(); nodes], 1..=terms + 3, length);
-        let mut logs: Vec<Log> = (0..=length)
-            .flat_map(|count| choices(&Vec::from_iter(1..=terms), count))
-            .collect();
+        let mut logs: Vec<Log> = (0..=length).flat_map(|count| choices(&Vec::from_iter(1..=terms), count)).collect();
         logs.sort();
         for (number, logs) in choices(&logs, nodes).into_iter().enumerate() {
             let report = report(&given(&logs));
-            assert_eq!(
-                report.can_occur,
-                Some(reached.contains(&logs)),
-                "{logs:?}: {}",
-                report.why
-            );
+            assert_eq!(report.can_occur, Some(reached.contains(&logs)), "{logs:?}: {}", report.why);
             assert_eq!(report.culprits.is_empty(), reached.contains(&logs), "{logs:?}");
             if reached.contains(&logs) && (nodes == 1 || number % 17 == 0) {
                 assert_witnesses_replay(&report);
@@ -133,10 +108,7 @@ fn random_term(logs: &mut [Log], term: u8, random: &mut ChaCha8Rng) {
 fn entries_with(report: &LogsReport, fits: fn(&Fate) -> bool) -> BTreeSet<Log> {
     let logs = report.given.nodes.iter().zip(&report.fates);
     let entries = logs.flat_map(|(node, fates)| (1..).zip(fates).map(|(index, fate)| (&node.log[..index], fate)));
-    entries
-        .filter(|(_, fate)| fits(fate))
-        .map(|(log, _)| log.to_vec())
-        .collect()
+    entries.filter(|(_, fate)| fits(fate)).map(|(log, _)| log.to_vec()).collect()
 }
 
 fn is_doomed(fate: &Fate) -> bool {
@@ -154,9 +126,7 @@ fn an_entry_of_small_logs_is_doomed_exactly_if_no_run_has_a_leader_with_it() {
                 continue;
             }
             let futures = reachable(logs.clone(), terms + 1..=terms + 2, length);
-            let of_leaders = futures
-                .iter()
-                .flat_map(|logs| logs.iter().filter(|log| can_win(logs, log)));
+            let of_leaders = futures.iter().flat_map(|logs| logs.iter().filter(|log| can_win(logs, log)));
             let of_leaders = BTreeSet::from_iter(of_leaders);
             let mut never_led = entries_with(&report, |_| true);
             never_led.retain(|entries| !of_leaders.iter().any(|log| log.starts_with(entries)));

@@ -19,9 +19,7 @@ fn given(logs: &[Log]) -> GivenLogs {
         log: log.clone(),
         ..GivenNode::default()
     };
-    GivenLogs {
-        nodes: logs.iter().enumerate().map(node).collect(),
-    }
+    GivenLogs { nodes: logs.iter().enumerate().map(node).collect() }
 }
 
 fn logs_in(given: &GivenLogs) -> Vec<Log> {
@@ -67,11 +65,7 @@ fn checked_run(given: &GivenLogs, ending: Ending) -> Witness {
         let has_vote = typed.vote.is_some() || typed.has_not_voted;
         let expected = GivenNode {
             log: typed.log.clone(),
-            term: if has_vote {
-                Some(typed.current_term())
-            } else {
-                typed.term.or(node.term)
-            },
+            term: if has_vote { Some(typed.current_term()) } else { typed.term.or(node.term) },
             vote: if has_vote { typed.vote } else { node.vote },
             commit: typed.commit.or(node.commit),
             ..node.clone()
@@ -99,21 +93,13 @@ fn assert_witnesses_replay(report: &LogsReport) {
         let is_new = |index: usize| !logs[..row].iter().any(|log| log.starts_with(&logs[row][..index]));
         if safe < logs[row].len() && is_new(safe + 1) {
             let mut after = end_of(Ending::Overwrites(LogCell { row, index: safe + 1 }));
-            assert!(
-                after.all(|node| node.log.get(safe) != Some(&logs[row][safe])),
-                "{given}"
-            );
+            assert!(after.all(|node| node.log.get(safe) != Some(&logs[row][safe])), "{given}");
         }
-        let open = report.fates[row]
-            .iter()
-            .rposition(|fate| matches!(fate, Fate::Open { .. }));
+        let open = report.fates[row].iter().rposition(|fate| matches!(fate, Fate::Open { .. }));
         if let Some(index) = open.map(|at| at + 1).filter(|index| is_new(*index)) {
             let has_committed =
                 |node: GivenNode| node.log.starts_with(&logs[row][..index]) && node.commit >= Some(index);
-            assert!(
-                end_of(Ending::Commits(LogCell { row, index })).all(has_committed),
-                "{given}"
-            );
+            assert!(end_of(Ending::Commits(LogCell { row, index })).all(has_committed), "{given}");
         }
     }
 }

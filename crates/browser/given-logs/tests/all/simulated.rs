@@ -20,10 +20,7 @@ fn scenario(seed: u64) -> Scenario {
     let settings = &mut scenario.settings;
     (settings.compact_after, settings.spares, settings.histories) = (u64::MAX, 0, Histories::One);
     scenario.faults.retain(|fault| {
-        !matches!(
-            fault.what,
-            FaultSpec::GoBack { .. } | FaultSpec::Rejoin { .. } | FaultSpec::NewIdentity { .. }
-        )
+        !matches!(fault.what, FaultSpec::GoBack { .. } | FaultSpec::Rejoin { .. } | FaultSpec::NewIdentity { .. })
     });
     scenario
 }
@@ -41,10 +38,7 @@ fn typed(world: &World<'_>) -> Option<GivenLogs> {
             is_down: false,
         })
     });
-    let nodes: Vec<GivenNode> = typed
-        .flatten()
-        .filter(|node| node.log.len() <= GIVEN_ENTRIES_MAX)
-        .collect();
+    let nodes: Vec<GivenNode> = typed.flatten().filter(|node| node.log.len() <= GIVEN_ENTRIES_MAX).collect();
     (nodes.len() == usize::from(world.settings().nodes)).then_some(GivenLogs { nodes })
 }
 
@@ -70,9 +64,7 @@ fn simulated_logs_are_possible_and_their_committed_entries_are_safe() {
                 assert!(log[..length].starts_with(&safe), "seed {seed}: {safe:?}, then\n{given}");
                 safe = log[..length].to_vec();
             }
-            let has_conflict = logs
-                .iter()
-                .any(|log| !log.starts_with(&logs[0]) && !logs[0].starts_with(log));
+            let has_conflict = logs.iter().any(|log| !log.starts_with(&logs[0]) && !logs[0].starts_with(log));
             (states, conflicts) = (states + 1, conflicts + usize::from(has_conflict));
             if has_conflict && conflicts % 10 == 0 {
                 assert_witnesses_replay(&report);

@@ -12,10 +12,7 @@ fn every_usual_form_gives_the_same_logs() {
         ("\u{feff}1,1,4\r\n1, 2\r\n[]\r\n\r\n", "S1"),
         ("\t1\t2\t3\n1\t1\t1\t4\n2\t1\t2\n3\t", "1"),
         ("leader 1 1 4\nfollower 1 2\nfollower", "leader"),
-        (
-            "Figure 8 (c)\nLogs:\nLeader (term 8): 1 1 4\nFollower 1: 1 2\nFollower 2:",
-            "Leader",
-        ),
+        ("Figure 8 (c)\nLogs:\nLeader (term 8): 1 1 4\nFollower 1: 1 2\nFollower 2:", "Leader"),
         ("A:\n1 1 4\nB:\n1 2\nC:\n-", "A"),
         ("A;1;1;4\nB;1;2;\nC;;;", "A"),
         ("1. 1 1 4\n2. 1 2\n3. -", "1"),
@@ -40,11 +37,7 @@ fn every_usual_form_gives_the_same_logs() {
         assert_eq!(given.nodes[0].name, first_name);
         assert_eq!(parse(&given.to_string()), Ok(given));
     }
-    assert_eq!(
-        parse("1 2 3\n1 2").unwrap().nodes.len(),
-        2,
-        "without names, no row is a heading"
-    );
+    assert_eq!(parse("1 2 3\n1 2").unwrap().nodes.len(), 2, "without names, no row is a heading");
 }
 
 #[test]

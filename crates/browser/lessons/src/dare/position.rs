@@ -18,10 +18,7 @@ pub(super) fn of(moment: &Moment, began: Instant) -> Option<Position> {
     let is_divided = (sides.iter()).all(|side| side.len() < ids.len() && side.iter().any(leads));
     let pushes = Vec::from_iter(moment.past.calls.iter().rev().filter_map(|call| Push::of(call, moment)));
     let is_confirmed = |push: &&Push| matches!(push.call.ended, Some((at, Some(Ok(_)))) if at > began);
-    let confirmed = pushes
-        .iter()
-        .filter(is_confirmed)
-        .max_by_key(|push| push.call.ended.map(|(at, _)| at));
+    let confirmed = pushes.iter().filter(is_confirmed).max_by_key(|push| push.call.ended.map(|(at, _)| at));
     let is_news = |push: &&Push| push.call.ended.is_some_and(|(at, _)| moment.at.since(at) <= NEWS);
     let all = ids.len();
     if let Some(&Push { item, .. }) = confirmed.filter(|push| push.is_in_no_log) {
@@ -62,11 +59,7 @@ impl<'a> Push<'a> {
             })
         };
         let mut views = moment.members.iter().filter_map(Member::view);
-        let equal = moment
-            .past
-            .calls
-            .iter()
-            .filter(|other| other.operation == call.operation);
+        let equal = moment.past.calls.iter().filter(|other| other.operation == call.operation);
         (equal.count() == 1).then(|| Push {
             call,
             item: *item,

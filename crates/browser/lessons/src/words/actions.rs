@@ -19,45 +19,22 @@ pub(super) const ACTIONS: &[Form] = &[
     ("wipe NODES", |_, v| each(&v[0], UserAction::Wipe)),
     ("recover the cluster", |_, _| one(UserAction::Recover)),
     ("pause NODES", |_, v| each(&v[0], |id| UserAction::SetPaused(id, true))),
-    ("resume NODES", |_, v| {
-        each(&v[0], |id| UserAction::SetPaused(id, false))
-    }),
+    ("resume NODES", |_, v| each(&v[0], |id| UserAction::SetPaused(id, false))),
     ("fire the timer of NODES", |_, v| each(&v[0], UserAction::FireTimer)),
     ("set timeouts from NUMBER to NUMBER ms", |_, v| {
-        let timing = Timing {
-            election_min: millis(&v[0])?,
-            election_max: millis(&v[1])?,
-            ..Timing::default()
-        };
+        let timing = Timing { election_min: millis(&v[0])?, election_max: millis(&v[1])?, ..Timing::default() };
         timing.check().ok()?;
         one(UserAction::SetTiming(timing))
     }),
-    ("cut off NODES", |m, v| {
-        cut(m, v, true, |from, to| has(&v[0], from) != has(&v[0], to))
-    }),
-    ("cut between NODES and NODES", |m, v| {
-        cut(m, v, true, |from, to| leads(v, from, to) || leads(v, to, from))
-    }),
-    ("cut from NODES to NODES", |m, v| {
-        cut(m, v, true, |from, to| leads(v, from, to))
-    }),
+    ("cut off NODES", |m, v| cut(m, v, true, |from, to| has(&v[0], from) != has(&v[0], to))),
+    ("cut between NODES and NODES", |m, v| cut(m, v, true, |from, to| leads(v, from, to) || leads(v, to, from))),
+    ("cut from NODES to NODES", |m, v| cut(m, v, true, |from, to| leads(v, from, to))),
     ("repair all links", |m, v| cut(m, v, false, |_, _| true)),
-    ("repair between NODES and NODES", |m, v| {
-        cut(m, v, false, |from, to| leads(v, from, to) || leads(v, to, from))
-    }),
-    ("repair from NODES to NODES", |m, v| {
-        cut(m, v, false, |from, to| leads(v, from, to))
-    }),
+    ("repair between NODES and NODES", |m, v| cut(m, v, false, |from, to| leads(v, from, to) || leads(v, to, from))),
+    ("repair from NODES to NODES", |m, v| cut(m, v, false, |from, to| leads(v, from, to))),
     ("delay from NODES to NODES by NUMBER ms", |m, v| {
         let delay_us = millis(&v[2])?.0;
-        let delayed = |link| {
-            LinkSettings {
-                delay_us,
-                jitter_us: 0,
-                ..link
-            }
-            .clamped()
-        };
+        let delayed = |link| LinkSettings { delay_us, jitter_us: 0, ..link }.clamped();
         change_links(m, v, |from, to| leads(v, from, to), delayed)
     }),
     ("drop the MESSAGES", |_, v| alter(&v[0], MessageAction::Drop)),
@@ -67,48 +44,23 @@ pub(super) const ACTIONS: &[Form] = &[
     ("duplicate the MESSAGES", |_, v| alter(&v[0], MessageAction::Duplicate)),
     ("OPERATION", |_, v| one(UserAction::Submit(v[0].operation()?))),
     ("push NUMBER items to queue NUMBER", |_, v| {
-        let (count, qid) = (
-            v[0].number().filter(|count| *count <= PUSHES_MAX)?,
-            QueueId(v[1].number()?),
-        );
+        let (count, qid) = (v[0].number().filter(|count| *count <= PUSHES_MAX)?, QueueId(v[1].number()?));
         let push = |item| UserAction::Submit(Operation::Write(Write::Push { qid, item }));
         some((101..).take(count as usize).map(push).collect())
     }),
-    ("send OPERATION to NODES", |m, v| {
-        simulate(SimulatedFault::SubmitTo(v[1].member(m)?.id, v[0].operation()?))
-    }),
-    ("OPERATION beside NODES", |m, v| {
-        simulate(SimulatedFault::Call(v[1].member(m)?.id, None, v[0].operation()?))
-    }),
+    ("send OPERATION to NODES", |m, v| simulate(SimulatedFault::SubmitTo(v[1].member(m)?.id, v[0].operation()?))),
+    ("OPERATION beside NODES", |m, v| simulate(SimulatedFault::Call(v[1].member(m)?.id, None, v[0].operation()?))),
     ("give up", |_, _| simulate(SimulatedFault::GiveUp)),
-    ("lose the answers to clients", |_, _| {
-        simulate(SimulatedFault::LostAnswers(true))
-    }),
-    ("deliver the answers to clients", |_, _| {
-        simulate(SimulatedFault::LostAnswers(false))
-    }),
-    ("slow the disk of NODES to NUMBER ms", |_, v| {
-        set_disks(&v[0], Some(millis(&v[1])?))
-    }),
+    ("lose the answers to clients", |_, _| simulate(SimulatedFault::LostAnswers(true))),
+    ("deliver the answers to clients", |_, _| simulate(SimulatedFault::LostAnswers(false))),
+    ("slow the disk of NODES to NUMBER ms", |_, v| set_disks(&v[0], Some(millis(&v[1])?))),
     ("repair the disk of NODES", |_, v| set_disks(&v[0], None)),
-    ("tear the write of NODES", |_, v| {
-        each(&v[0], |id| UserAction::Simulate(SimulatedFault::TornWrite(id)))
-    }),
-    ("add COUNT nodes", |m, v| {
-        change_members(&[(&newcomers(m, &v[0])?, Standing::Voter)])
-    }),
-    ("add COUNT learners", |m, v| {
-        change_members(&[(&newcomers(m, &v[0])?, Standing::Learner)])
-    }),
-    ("promote NODES", |_, v| {
-        change_members(&[(v[0].nodes(), Standing::Voter)])
-    }),
-    ("demote NODES", |_, v| {
-        change_members(&[(v[0].nodes(), Standing::Learner)])
-    }),
-    ("remove NODES", |_, v| {
-        change_members(&[(v[0].nodes(), Standing::Outside)])
-    }),
+    ("tear the write of NODES", |_, v| each(&v[0], |id| UserAction::Simulate(SimulatedFault::TornWrite(id)))),
+    ("add COUNT nodes", |m, v| change_members(&[(&newcomers(m, &v[0])?, Standing::Voter)])),
+    ("add COUNT learners", |m, v| change_members(&[(&newcomers(m, &v[0])?, Standing::Learner)])),
+    ("promote NODES", |_, v| change_members(&[(v[0].nodes(), Standing::Voter)])),
+    ("demote NODES", |_, v| change_members(&[(v[0].nodes(), Standing::Learner)])),
+    ("remove NODES", |_, v| change_members(&[(v[0].nodes(), Standing::Outside)])),
     ("replace NODES with NODES", |_, v| {
         change_members(&[(v[0].nodes(), Standing::Outside), (v[1].nodes(), Standing::Voter)])
     }),
@@ -116,9 +68,7 @@ pub(super) const ACTIONS: &[Form] = &[
     ("transfer the leadership", |_, _| transfer(None)),
     ("switch on EXTENSION", |m, v| switch(m, &v[0], true)),
     ("switch off EXTENSION", |m, v| switch(m, &v[0], false)),
-    ("switch off the rule RULE", |m, v| {
-        one(UserAction::SetRules(m.rules().with(v[0].rule()?, false)))
-    }),
+    ("switch off the rule RULE", |m, v| one(UserAction::SetRules(m.rules().with(v[0].rule()?, false)))),
     ("set the priority of NODES to NUMBER", |_, v| {
         let priority = u8::try_from(v[1].number()?).ok().filter(|it| *it <= PRIORITY_MAX)?;
         each(&v[0], |id| UserAction::SetPriority(id, priority))
@@ -129,11 +79,7 @@ pub(super) const ACTIONS: &[Form] = &[
 fn newcomers(moment: &Moment, count: &Value) -> Option<Vec<NodeId>> {
     let count = (1..=WORKERS_MAX).find(|number| count.admits(*number))?;
     let is_free = |id: &NodeId| moment.member(*id).is_none_or(|one| moment.is_removed(one));
-    let free: Vec<NodeId> = (1..=WORKERS_MAX as u8)
-        .map(NodeId)
-        .filter(is_free)
-        .take(count)
-        .collect();
+    let free: Vec<NodeId> = (1..=WORKERS_MAX as u8).map(NodeId).filter(is_free).take(count).collect();
     (free.len() == count).then_some(free)
 }
 
@@ -152,9 +98,7 @@ fn transfer(to: Option<NodeId>) -> Option<Value> {
 }
 
 fn switch(moment: &Moment, extension: &Value, is_on: bool) -> Option<Value> {
-    one(UserAction::SetFeatures(
-        moment.features().with(extension.feature()?, is_on),
-    ))
+    one(UserAction::SetFeatures(moment.features().with(extension.feature()?, is_on)))
 }
 
 /// Returns these actions, unless there are none.
@@ -175,9 +119,7 @@ fn each(nodes: &Value, action: impl Fn(NodeId) -> UserAction) -> Option<Value> {
 }
 
 fn set_disks(nodes: &Value, flush_takes: Option<Duration>) -> Option<Value> {
-    each(nodes, |id| {
-        UserAction::Simulate(SimulatedFault::SlowDisk(id, flush_takes))
-    })
+    each(nodes, |id| UserAction::Simulate(SimulatedFault::SlowDisk(id, flush_takes)))
 }
 
 fn alter(messages: &Value, action: MessageAction) -> Option<Value> {
@@ -213,12 +155,7 @@ fn change_links(
     }
     let mut actions = Vec::new();
     for member in &moment.members {
-        for to in moment
-            .members
-            .iter()
-            .map(|other| other.id)
-            .filter(|to| *to != member.id)
-        {
+        for to in moment.members.iter().map(|other| other.id).filter(|to| *to != member.id) {
             // A node need not have a link to a new node yet.
             let known = member.node?.links().find(|(peer, _)| *peer == to);
             let link = known.map(|(_, link)| link).unwrap_or_default();

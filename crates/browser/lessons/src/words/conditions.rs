@@ -13,9 +13,7 @@ const JUST: Duration = Duration(100);
 
 pub(super) const CONDITIONS: &[Form] = &[
     ("CONDITION or CONDITION", |_, v| truth(v[0].is_true() || v[1].is_true())),
-    ("CONDITION and CONDITION", |_, v| {
-        truth(v[0].is_true() && v[1].is_true())
-    }),
+    ("CONDITION and CONDITION", |_, v| truth(v[0].is_true() && v[1].is_true())),
     ("not CONDITION", |_, v| truth(!v[0].is_true())),
     ("the cluster is available", |m, _| truth(m.working_leader().is_some())),
     ("the cluster is unavailable", |m, _| truth(m.working_leader().is_none())),
@@ -23,28 +21,20 @@ pub(super) const CONDITIONS: &[Form] = &[
     ("the cluster agrees", |m, _| truth(agrees(m)?)),
     ("the vote is split", |m, _| truth(is_split(m)?)),
     ("the configuration is joint", |m, _| truth(m.configuration().is_joint)),
-    ("the members are changing", |m, _| {
-        truth(m.configuration().is_changing())
-    }),
+    ("the members are changing", |m, _| truth(m.configuration().is_changing())),
     ("EXTENSION is on", |m, v| truth(m.features().has(v[0].feature()?))),
     ("EXTENSION is off", |m, v| truth(!m.features().has(v[0].feature()?))),
     ("a term had two leaders", |m, _| truth(m.past.had_two_leaders_in_a_term)),
     ("a guarantee is violated", |m, _| truth(m.past.violation.is_some())),
     ("all guarantees hold", |m, _| truth(m.past.violation.is_none())),
     ("an answered write is lost", |m, _| truth(has_lost(m, |_| true)?)),
-    ("an answered push is lost", |m, _| {
-        truth(has_lost(m, |write| write.pushes().is_some())?)
-    }),
+    ("an answered push is lost", |m, _| truth(has_lost(m, |write| write.pushes().is_some())?)),
     ("the client is harmed", |m, _| truth(m.harms_client())),
     ("harm is done", |m, _| {
         truth(m.past.conflict.is_some() || m.past.had_two_leaders_in_a_term || !m.harms().is_empty())
     }),
-    ("the client waits for a connected majority", |m, _| {
-        truth(m.awaits_connected_majority())
-    }),
-    ("COUNT KIND STATE", |m, v| {
-        truth(v[0].admits_nodes(m, &common(&v[1], &v[2])))
-    }),
+    ("the client waits for a connected majority", |m, _| truth(m.awaits_connected_majority())),
+    ("COUNT KIND STATE", |m, v| truth(v[0].admits_nodes(m, &common(&v[1], &v[2])))),
     ("every KIND STATE", |_, v| all_fit(&v[0], &v[1])),
     ("NODES STATE", |_, v| all_fit(&v[0], &v[1])),
     ("ENTRY is on COUNT disks", |m, v| {
@@ -65,19 +55,11 @@ pub(super) const CONDITIONS: &[Form] = &[
         let is_fresh = |call: &Call| matches!(call.ended, Some((at, Some(Ok(_)))) if m.at.since(at) < JUST);
         truth(m.past.calls.iter().any(|call| is_fresh(call) && is_named(call)))
     }),
-    ("CALL is refused", |m, v| {
-        any_call(m, &v[0], |call| matches!(call.ended, Some((_, Some(Err(_))))))
-    }),
+    ("CALL is refused", |m, v| any_call(m, &v[0], |call| matches!(call.ended, Some((_, Some(Err(_))))))),
     ("CALL waits", |m, v| any_call(m, &v[0], |call| call.ended.is_none())),
-    ("CALL was given up", |m, v| {
-        any_call(m, &v[0], |call| matches!(call.ended, Some((_, None))))
-    }),
-    ("NUMBERS holds NUMBERS", |_, v| {
-        truth(v[0].numbers()? == v[1].numbers()?)
-    }),
-    ("COUNT MESSAGES is in flight", |_, v| {
-        truth(v[0].admits(v[1].messages().len()))
-    }),
+    ("CALL was given up", |m, v| any_call(m, &v[0], |call| matches!(call.ended, Some((_, None))))),
+    ("NUMBERS holds NUMBERS", |_, v| truth(v[0].numbers()? == v[1].numbers()?)),
+    ("COUNT MESSAGES is in flight", |_, v| truth(v[0].admits(v[1].messages().len()))),
     ("NUMBER is COUNT", |_, v| truth(v[1].admits(v[0].number()?))),
 ];
 
@@ -86,12 +68,7 @@ fn truth(is_true: bool) -> Option<Value> {
 }
 
 fn common(nodes: &Value, others: &Value) -> Vec<NodeId> {
-    nodes
-        .nodes()
-        .iter()
-        .filter(|id| others.nodes().contains(id))
-        .copied()
-        .collect()
+    nodes.nodes().iter().filter(|id| others.nodes().contains(id)).copied().collect()
 }
 
 fn all_fit(nodes: &Value, fitting: &Value) -> Option<Value> {
@@ -116,11 +93,7 @@ fn is_committed(moment: &Moment, entry: &WhichEntry) -> bool {
     let (index, term) = moment.past.committed;
     let committed = |member: &Member| {
         let own = member.view()?.commit_index;
-        Some(if member.term_at(index) == Some(term) {
-            own.max(index)
-        } else {
-            own
-        })
+        Some(if member.term_at(index) == Some(term) { own.max(index) } else { own })
     };
     !holders(moment, entry, committed).is_empty()
 }

@@ -42,15 +42,9 @@ pub(super) const KINDS: &[Form] = &[
     ("learner", |m, _| with_standing(m, Standing::Learner)),
     ("removed node", |m, _| those(m, |one| Some(m.is_removed(one)))),
     ("of NODES", |_, v| Some(v[0].clone())),
-    ("KIND that STATE", |m, v| {
-        those(m, |one| {
-            Some(v[0].nodes().contains(&one.id) && v[1].nodes().contains(&one.id))
-        })
-    }),
+    ("KIND that STATE", |m, v| those(m, |one| Some(v[0].nodes().contains(&one.id) && v[1].nodes().contains(&one.id)))),
     ("KIND except NODES", |m, v| {
-        those(m, |one| {
-            Some(v[0].nodes().contains(&one.id) && !v[1].nodes().contains(&one.id))
-        })
+        those(m, |one| Some(v[0].nodes().contains(&one.id) && !v[1].nodes().contains(&one.id)))
     }),
 ];
 
@@ -66,96 +60,45 @@ pub(super) const STATES: &[Form] = &[
     ("is a voter", |m, _| with_standing(m, Standing::Voter)),
     ("is a learner", |m, _| with_standing(m, Standing::Learner)),
     ("is removed", |m, _| those(m, |one| Some(m.is_removed(one)))),
-    ("is rejoining", |m, _| {
-        those(m, |one| Some(one.runs && one.is_rejoining()))
-    }),
-    ("has a joint configuration", |m, _| {
-        those(m, |one| Some(one.view()?.configuration.is_joint))
-    }),
+    ("is rejoining", |m, _| those(m, |one| Some(one.runs && one.is_rejoining()))),
+    ("has a joint configuration", |m, _| those(m, |one| Some(one.view()?.configuration.is_joint))),
     ("follows NODES", |m, v| {
-        those(m, |one| {
-            Some(one.is(Role::Follower) && v[0].nodes().contains(&one.view()?.leader?))
-        })
+        those(m, |one| Some(one.is(Role::Follower) && v[0].nodes().contains(&one.view()?.leader?)))
     }),
-    ("is in term NUMBER", |m, v| {
-        those(m, |one| Some(one.term().0 == v[0].number()?))
-    }),
-    ("has a higher term than NODES", |m, v| {
-        compared(m, &v[0], |one, other| one.term() > other.term())
-    }),
-    ("has voted for NODES", |m, v| {
-        those(m, |one| Some(v[0].nodes().contains(&one.view()?.voted_for?)))
-    }),
-    ("has not voted", |m, _| {
-        those(m, |one| Some(one.view()?.voted_for.is_none()))
-    }),
-    ("has COUNT votes", |m, v| {
-        those(m, |one| Some(v[0].admits_nodes(m, one.view()?.votes)))
-    }),
+    ("is in term NUMBER", |m, v| those(m, |one| Some(one.term().0 == v[0].number()?))),
+    ("has a higher term than NODES", |m, v| compared(m, &v[0], |one, other| one.term() > other.term())),
+    ("has voted for NODES", |m, v| those(m, |one| Some(v[0].nodes().contains(&one.view()?.voted_for?)))),
+    ("has not voted", |m, _| those(m, |one| Some(one.view()?.voted_for.is_none()))),
+    ("has COUNT votes", |m, v| those(m, |one| Some(v[0].admits_nodes(m, one.view()?.votes)))),
     ("times out next", |m, _| {
         let voters = with_standing(m, Standing::Voter)?;
-        let may_stand = m
-            .members
-            .iter()
-            .filter(|one| voters.nodes().contains(&one.id) && !one.is_rejoining());
+        let may_stand = m.members.iter().filter(|one| voters.nodes().contains(&one.id) && !one.is_rejoining());
         let waiting = may_stand.filter(|one| one.is_awake() && !one.is(Role::Leader));
         some(vec![waiting.min_by_key(|one| one.view().map(|view| view.deadline))?.id])
     }),
-    ("has ENTRY", |m, v| {
-        those(m, |one| Some(!v[0].entry()?.indexes(one).is_empty()))
-    }),
-    ("lacks ENTRY", |m, v| {
-        those(m, |one| Some(v[0].entry()?.indexes(one).is_empty()))
-    }),
-    ("has COUNT copies of ENTRY", |m, v| {
-        those(m, |one| Some(v[0].admits(v[1].entry()?.indexes(one).len())))
-    }),
-    ("has ENTRY on disk", |m, v| {
-        those(m, |one| Some(v[0].entry()?.is_within(one, one.view()?.durable_index)))
-    }),
-    ("has committed ENTRY", |m, v| {
-        those(m, |one| Some(v[0].entry()?.is_within(one, one.view()?.commit_index)))
-    }),
-    ("has applied ENTRY", |m, v| {
-        those(m, |one| Some(v[0].entry()?.is_within(one, one.view()?.last_applied)))
-    }),
-    ("has COUNT entries", |m, v| {
-        those(m, |one| Some(v[0].admits(one.log_end().1.0)))
-    }),
-    ("has uncommitted entries", |m, _| {
-        those(m, |one| Some(one.runs && one.view()?.commit_index < one.log_end().1))
-    }),
+    ("has ENTRY", |m, v| those(m, |one| Some(!v[0].entry()?.indexes(one).is_empty()))),
+    ("lacks ENTRY", |m, v| those(m, |one| Some(v[0].entry()?.indexes(one).is_empty()))),
+    ("has COUNT copies of ENTRY", |m, v| those(m, |one| Some(v[0].admits(v[1].entry()?.indexes(one).len())))),
+    ("has ENTRY on disk", |m, v| those(m, |one| Some(v[0].entry()?.is_within(one, one.view()?.durable_index)))),
+    ("has committed ENTRY", |m, v| those(m, |one| Some(v[0].entry()?.is_within(one, one.view()?.commit_index)))),
+    ("has applied ENTRY", |m, v| those(m, |one| Some(v[0].entry()?.is_within(one, one.view()?.last_applied)))),
+    ("has COUNT entries", |m, v| those(m, |one| Some(v[0].admits(one.log_end().1.0)))),
+    ("has uncommitted entries", |m, _| those(m, |one| Some(one.runs && one.view()?.commit_index < one.log_end().1))),
     ("has the terms NUMBERS", |m, v| {
         those(m, |one| {
             let terms = one.view()?.log.iter().map(|entry| entry.term.0.cast_signed());
             Some(terms.eq(v[0].numbers()?.iter().copied()))
         })
     }),
-    ("has the same log as NODES", |m, v| {
-        compared(m, &v[0], |one, other| one.log_end() == other.log_end())
-    }),
-    ("has a longer log than NODES", |m, v| {
-        compared(m, &v[0], |one, other| one.log_end().1 > other.log_end().1)
-    }),
-    ("has a newer log than NODES", |m, v| {
-        compared(m, &v[0], |one, other| one.log_end() > other.log_end())
-    }),
+    ("has the same log as NODES", |m, v| compared(m, &v[0], |one, other| one.log_end() == other.log_end())),
+    ("has a longer log than NODES", |m, v| compared(m, &v[0], |one, other| one.log_end().1 > other.log_end().1)),
+    ("has a newer log than NODES", |m, v| compared(m, &v[0], |one, other| one.log_end() > other.log_end())),
     ("conflicts with NODES", |m, v| compared(m, &v[0], conflict)),
-    ("lags", |m, _| {
-        those(m, |one| Some(one.log_end().1 < m.leader()?.view()?.commit_index))
-    }),
-    ("needs a snapshot", |m, _| {
-        those(m, |one| Some(one.log_end().1 < m.leader()?.view()?.snapshot_index()))
-    }),
-    ("has a snapshot", |m, _| {
-        those(m, |one| Some(one.view()?.snapshot_index() > LogIndex::ZERO))
-    }),
-    ("is writing", |m, _| {
-        those(m, |one| Some(one.runs && one.node?.awaited().is_some()))
-    }),
-    ("reaches NODES", |m, v| {
-        compared(m, &v[0], |one, other| one.reaches(other.id))
-    }),
+    ("lags", |m, _| those(m, |one| Some(one.log_end().1 < m.leader()?.view()?.commit_index))),
+    ("needs a snapshot", |m, _| those(m, |one| Some(one.log_end().1 < m.leader()?.view()?.snapshot_index()))),
+    ("has a snapshot", |m, _| those(m, |one| Some(one.view()?.snapshot_index() > LogIndex::ZERO))),
+    ("is writing", |m, _| those(m, |one| Some(one.runs && one.node?.awaited().is_some()))),
+    ("reaches NODES", |m, v| compared(m, &v[0], |one, other| one.reaches(other.id))),
     ("is isolated", |m, _| {
         let are_linked = |one: &Member, other: &Member| {
             one.id != other.id && (one.reaches(other.id) || other.runs && other.reaches(one.id))
@@ -163,9 +106,7 @@ pub(super) const STATES: &[Form] = &[
         those(m, |one| Some(!m.in_cluster().any(|other| are_linked(one, other))))
     }),
     ("EVENT", |m, v| those(m, |one| Some(times(m, one, &v[0])? > 0))),
-    ("EVENT COUNT times", |m, v| {
-        those(m, |one| Some(v[1].admits(times(m, one, &v[0])?)))
-    }),
+    ("EVENT COUNT times", |m, v| those(m, |one| Some(v[1].admits(times(m, one, &v[0])?)))),
 ];
 
 pub(super) const EVENTS: &[Form] = &[
@@ -175,9 +116,7 @@ pub(super) const EVENTS: &[Form] = &[
     ("started an election", |_, _| event(Counted::StartedElection)),
     ("was elected", |_, _| event(Counted::Elected)),
     ("stepped down", |_, _| event(Counted::SteppedDown)),
-    ("gave a vote to NODES", |m, v| {
-        event(Counted::VotedFor(v[0].member(m)?.id))
-    }),
+    ("gave a vote to NODES", |m, v| event(Counted::VotedFor(v[0].member(m)?.id))),
     ("refused a vote", |_, _| event(Counted::RefusedVote)),
     ("refused an older log", |_, _| event(Counted::RefusedOlderLog)),
     ("refused an append", |_, _| event(Counted::RefusedAppend)),
@@ -228,9 +167,7 @@ fn with_standing(moment: &Moment, standing: Standing) -> Option<Value> {
 /// Returns the voters that follow. Learners and removed nodes have the same role, but a script means none of them.
 fn followers(moment: &Moment) -> Option<Value> {
     let voters = with_standing(moment, Standing::Voter)?;
-    those(moment, |member| {
-        Some(member.is(Role::Follower) && voters.nodes().contains(&member.id))
-    })
+    those(moment, |member| Some(member.is(Role::Follower) && voters.nodes().contains(&member.id)))
 }
 
 /// Returns the nodes that have a relation to each of `others`.

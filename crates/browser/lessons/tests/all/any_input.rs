@@ -10,16 +10,7 @@ use rand::{RngExt, SeedableRng};
 use crate::edited::random_edits;
 use crate::files::{checked, files};
 
-const NUMBERS: [&str; 8] = [
-    "0",
-    "1",
-    "1",
-    "2",
-    "3",
-    "200",
-    "9223372036854775807",
-    "18446744073709551615",
-];
+const NUMBERS: [&str; 8] = ["0", "1", "1", "2", "3", "200", "9223372036854775807", "18446744073709551615"];
 const OPERATIONS: [&str; 5] = ["create_queue 7", "push 1 42", "push 1 -1 2", "pop 1", "top 1"];
 
 fn pick<T: Copy>(random: &mut ChaCha8Rng, all: &[T]) -> T {
@@ -76,9 +67,7 @@ fn files_of_all_editors_read_the_same() {
         text.replace('\n', "\r\n").into_bytes(),
         text.replace('\n', "\r").into_bytes(),
         text.replace(": ", ":\n\t").into_bytes(),
-        text.replace("title:", "TITLE :")
-            .replace("do: start all", "Do: Start ALL.")
-            .into_bytes(),
+        text.replace("title:", "TITLE :").replace("do: start all", "Do: Start ALL.").into_bytes(),
         [b"title: Gr\xf6\xdfe \x841\x93 \x96 5 \x80", rest.as_bytes()].concat(),
     ];
     for text in [text, &marked] {
@@ -128,22 +117,14 @@ fn random_sentences_are_read_and_played() {
         }
         if seed % 4 >= 2 {
             let edits = random_edits(random);
-            text.extend(
-                edits
-                    .all()
-                    .iter()
-                    .map(|edit| format!("edit: {}\n", trace::edits::text(edit))),
-            );
+            text.extend(edits.all().iter().map(|edit| format!("edit: {}\n", trace::edits::text(edit))));
         }
         text += "step: S\ndo: start all\ndo: create_queue 7\nafter: 0.5 s\n";
         for _ in 0..8 {
             // The condition is always true, so it is evaluated while time passes.
-            for line in [
-                "do: ACTION",
-                "do: ACTION",
-                "check: CONDITION or 1 is 1 for 100 ms",
-                "say: { NUMBER } { ENTRY }",
-            ] {
+            for line in
+                ["do: ACTION", "do: ACTION", "check: CONDITION or 1 is 1 for 100 ms", "say: { NUMBER } { ENTRY }"]
+            {
                 let longer = format!("{text}{}\n", sentence(random, line));
                 Lesson::read(&longer, None).expect(&longer);
                 if passes(&longer) {

@@ -37,26 +37,14 @@ fn edits_count_from_their_place_and_survive_a_restart() {
         [head, edit, start, "", ALONE],
         [head, start, edit, "", ALONE],
         [head, start, edit, restart, ALONE],
-        [
-            head,
-            start,
-            &restart.replace("do: start", &format!("{edit}do: start")),
-            "",
-            ALONE,
-        ],
+        [head, start, &restart.replace("do: start", &format!("{edit}do: start")), "", ALONE],
     ] {
         checked(&parts.concat()).unwrap();
         assert!(Lesson::read(&parts.concat(), None).unwrap().about.is_edited);
     }
     let later = checked(&[head, start, "step: T\n", edit, "edit: votes_needed =\n  voters\n"].concat()).unwrap();
     let edits = Vec::from_iter(later.steps.into_iter().map(|step| step.edits));
-    assert_eq!(
-        edits,
-        [
-            Edits::default(),
-            parse("copies_needed = 1; votes_needed = voters").unwrap()
-        ]
-    );
+    assert_eq!(edits, [Edits::default(), parse("copies_needed = 1; votes_needed = voters").unwrap()]);
 }
 
 #[test]
@@ -71,12 +59,7 @@ fn each_line_with_its_own_text_gives_the_run_of_raft() {
     };
     let of_raft = end("");
     for line in Line::ALL {
-        assert_eq!(
-            end(&format!("edit: {} = {}", line.name(), line.body())),
-            of_raft,
-            "{}",
-            line.name()
-        );
+        assert_eq!(end(&format!("edit: {} = {}", line.name(), line.body())), of_raft, "{}", line.name());
     }
 }
 
@@ -85,38 +68,14 @@ fn a_mistake_names_its_line() {
     let task = "task: T\ngoal: G\nif: a node leads";
     for (lines, line, why) in [
         ("edit: copies_neded = 1\nstep: S", 2, "copies_needed"),
-        (
-            "step: S\nedit: copies_needed = 1\nedit: votes_needed = true",
-            4,
-            "the edit is refused",
-        ),
-        (
-            "step: S\nedit: copies_needed = 1\nedit: copies_needed = 2",
-            4,
-            "the edit is refused",
-        ),
+        ("step: S\nedit: copies_needed = 1\nedit: votes_needed = true", 4, "the edit is refused"),
+        ("step: S\nedit: copies_needed = 1\nedit: copies_needed = 2", 4, "the edit is refused"),
         ("step: S\nedit: copies_needed = 1\nedit: + 1", 4, "the edit is refused"),
         ("step: S\nedit:", 3, "the edit is refused"),
-        (
-            "edit: copies_needed = 1\nstep: S\nedit: votes_needed = 1",
-            4,
-            "must follow each other",
-        ),
-        (
-            &format!("edit: copies_needed = 1\nstep: S\n{task}"),
-            4,
-            "never runs on the live cluster",
-        ),
-        (
-            &format!("step: S\n{task}\nstep: S\nedit: copies_needed = 1"),
-            3,
-            "never runs on the live cluster",
-        ),
-        (
-            &format!("step: S\n{task}\nsolution: S\nedit: copies_needed = 1"),
-            7,
-            "cannot stand here",
-        ),
+        ("edit: copies_needed = 1\nstep: S\nedit: votes_needed = 1", 4, "must follow each other"),
+        (&format!("edit: copies_needed = 1\nstep: S\n{task}"), 4, "never runs on the live cluster"),
+        (&format!("step: S\n{task}\nstep: S\nedit: copies_needed = 1"), 3, "never runs on the live cluster"),
+        (&format!("step: S\n{task}\nsolution: S\nedit: copies_needed = 1"), 7, "cannot stand here"),
     ] {
         let error = Lesson::read(&format!("title: T\n{lines}"), None).unwrap_err();
         assert!(error.line == line && error.why.contains(why), "{lines}: {error}");

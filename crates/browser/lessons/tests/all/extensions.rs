@@ -34,10 +34,7 @@ fn a_file_runs_basic_raft_unless_it_names_extensions() {
         ("summary: Raft and its\n  extensions: all", Features::NONE),
         ("extensions: All", Features::default()),
         ("extensions: pre_vote", Features::NONE.with(Feature::PreVote, true)),
-        (
-            "extensions: all except pre_vote",
-            Features::default().with(Feature::PreVote, false),
-        ),
+        ("extensions: all except pre_vote", Features::default().with(Feature::PreVote, false)),
     ] {
         assert_eq!(with_head(head).unwrap().setup.features, features, "{head}");
     }
@@ -64,10 +61,7 @@ fn learners_count_in_no_majority() {
         "do: crash the followers",
         "check: three nodes run and the cluster is unavailable and not a majority of nodes run",
     ]);
-    holds(&[
-        "do: crash nodes 3, 4, 5",
-        "check: the cluster is available and a majority of nodes run",
-    ]);
+    holds(&["do: crash nodes 3, 4, 5", "check: the cluster is available and a majority of nodes run"]);
 }
 
 #[test]
@@ -125,10 +119,7 @@ fn each_task_that_switches_extensions_off_fails_with_them() {
     let mut switching = 0;
     for (name, text) in files("en") {
         let task = text.split_once("\ntask:").map_or("", |(_, task)| task);
-        if let Some(line) = task
-            .lines()
-            .find(|line| line.starts_with("extensions:") && *line != "extensions: all")
-        {
+        if let Some(line) = task.lines().find(|line| line.starts_with("extensions:") && *line != "extensions: all") {
             assert!(checked(&text.replace(line, "extensions: all")).is_err(), "{name}");
             switching += 1;
         }

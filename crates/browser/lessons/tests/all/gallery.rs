@@ -20,9 +20,7 @@ fn gallery() -> Vec<(String, String, Lesson)> {
 
 fn lines_with(key: &str, text: &str) -> usize {
     let keyed = text.lines().filter_map(|line| line.split_once(':'));
-    keyed
-        .filter(|(found, _)| found.trim().eq_ignore_ascii_case(key))
-        .count()
+    keyed.filter(|(found, _)| found.trim().eq_ignore_ascii_case(key)).count()
 }
 
 /// Checks each file of a kind with its own seed, and in depth with 20 others.
@@ -51,11 +49,7 @@ fn each_tile_has_a_still_of_its_run_and_no_two_are_equal() {
             assert!(!stills.contains(&still), "{name}");
             stills.push(still);
         }
-        assert_eq!(
-            lesson.about.is_edited,
-            lesson.about.first_edit.contains(" = "),
-            "{name}"
-        );
+        assert_eq!(lesson.about.is_edited, lesson.about.first_edit.contains(" = "), "{name}");
     }
     assert!(stills.len() >= 17);
 }
@@ -67,9 +61,7 @@ fn a_live_task_that_crashes_a_majority_needs_disks() {
     for (name, text, lesson) in gallery() {
         let task = lesson.steps.iter().find_map(|step| step.task.as_ref());
         let solution = text.split_once("\nsolution:").map_or("", |(_, solution)| solution);
-        let crashes_many = ["do: crash all", "do: crash three"]
-            .iter()
-            .any(|line| solution.contains(line));
+        let crashes_many = ["do: crash all", "do: crash three"].iter().any(|line| solution.contains(line));
         if let Some(task) = task.filter(|task| task.live_features.is_some() && crashes_many) {
             assert!(task.needs_disks, "{name}");
             checked += 1;
@@ -101,15 +93,8 @@ fn runs_answer_all_questions() {
 /// Returns the name, the edits and the right answer of each question.
 fn questions() -> Vec<(String, Edits, String)> {
     let question = |(name, _, lesson): (String, String, Lesson)| {
-        let asked = check(&lesson, lesson.setup.seed)
-            .unwrap()
-            .steps
-            .remove(0)
-            .asked
-            .unwrap();
-        let Answers::Choices(choices) = asked.answers else {
-            panic!("{name}")
-        };
+        let asked = check(&lesson, lesson.setup.seed).unwrap().steps.remove(0).asked.unwrap();
+        let Answers::Choices(choices) = asked.answers else { panic!("{name}") };
         let word = |text: &str| text.split(':').next().unwrap().to_owned();
         let words = Vec::from_iter(choices.iter().map(|(text, _)| word(text)));
         assert_eq!(words, ["Unsafe", "Stuck", "Harmless"], "{name}");
@@ -118,9 +103,7 @@ fn questions() -> Vec<(String, Edits, String)> {
         (name, asked.edits, word(&right[0].0))
     };
     let all = gallery().into_iter();
-    all.filter(|(.., lesson)| lesson.about.kind == LessonKind::Question)
-        .map(question)
-        .collect()
+    all.filter(|(.., lesson)| lesson.about.kind == LessonKind::Question).map(question).collect()
 }
 
 #[test]
@@ -129,10 +112,7 @@ fn the_questions_edit_different_lines_and_have_each_answer_at_least_twice() {
     let lines = BTreeSet::from_iter(all.iter().map(|(_, edits, _)| edits.all()[0].line().name()));
     assert_eq!(lines.len(), all.len());
     for answer in ["Unsafe", "Stuck", "Harmless"] {
-        assert!(
-            all.iter().filter(|(.., right)| right == answer).count() >= 2,
-            "{answer}"
-        );
+        assert!(all.iter().filter(|(.., right)| right == answer).count() >= 2, "{answer}");
     }
 }
 
@@ -161,10 +141,7 @@ fn lessons_of_three_levels_have_five_steps_two_questions_and_a_task() {
     for (name, text, lesson) in &all {
         assert!(lesson.steps.len() >= 5, "{name} has too few steps");
         assert!(lines_with("ask", text) >= 2, "{name} has too few questions");
-        assert!(
-            lesson.steps.iter().any(|step| step.task.is_some()),
-            "{name} has no task"
-        );
+        assert!(lesson.steps.iter().any(|step| step.task.is_some()), "{name} has no task");
     }
     for level in [Level::FirstContact, Level::Paper, Level::StorageAndTime] {
         assert!(all.iter().any(|(.., lesson)| lesson.about.level == level), "{level:?}");
@@ -185,15 +162,9 @@ fn steps_wait_for_conditions_and_not_for_times() {
 fn each_file_has_its_own_address_and_a_whole_card() {
     let mut taken = BTreeSet::new();
     for (name, text, _) in gallery() {
-        let (number, short) = name
-            .strip_suffix(".txt")
-            .and_then(|it| it.split_once('-'))
-            .expect(&name);
+        let (number, short) = name.strip_suffix(".txt").and_then(|it| it.split_once('-')).expect(&name);
         assert!(number.len() == 3 && number.parse::<u16>().is_ok(), "{name}");
-        assert!(
-            short.chars().all(|it| matches!(it, 'a'..='z' | '0'..='9' | '-')),
-            "{name}"
-        );
+        assert!(short.chars().all(|it| matches!(it, 'a'..='z' | '0'..='9' | '-')), "{name}");
         assert!(taken.insert(short.to_owned()), "two files are called {short}");
         for key in ["title", "summary", "kind", "level", "minutes", "paper"] {
             assert_eq!(lines_with(key, &text), 1, "{name}: {key}");
@@ -210,11 +181,7 @@ fn every_language_has_every_file() {
         let translations = files(&language);
         let wanted: BTreeSet<_> = originals.iter().map(|(name, ..)| name).collect();
         let found: BTreeSet<_> = translations.iter().map(|(name, _)| name).collect();
-        assert!(
-            wanted == found,
-            "only in en or only in {language}: {:?}",
-            &wanted ^ &found
-        );
+        assert!(wanted == found, "only in en or only in {language}: {:?}", &wanted ^ &found);
         for ((name, text, _), (_, translation)) in originals.iter().zip(&translations) {
             Lesson::read(text, Some(translation))
                 .and_then(|lesson| check(&lesson, lesson.setup.seed))
@@ -226,11 +193,7 @@ fn every_language_has_every_file() {
 #[test]
 fn each_crash_counts_but_isolating_a_node_is_one_action() {
     let all = gallery();
-    for (short, score) in [
-        ("make-it-unavailable", 3),
-        ("make-two-leaders", 1),
-        ("stall-a-write", 2),
-    ] {
+    for (short, score) in [("make-it-unavailable", 3), ("make-two-leaders", 1), ("stall-a-write", 2)] {
         let (.., lesson) = all.iter().find(|(name, ..)| name.contains(short)).unwrap();
         let (actions, _) = model_solution(lesson, &lesson.steps[0], lesson.setup.seed).unwrap();
         assert_eq!(count_actions(&actions), score, "{short}");
@@ -244,10 +207,7 @@ fn real_bugs_have_a_source_and_switch_something_off() {
     all.retain(|(.., lesson)| !lesson.about.source.is_empty());
     assert!(all.len() >= 5);
     for (name, text, lesson) in all {
-        assert!(
-            text.contains("\ndo: switch off ") && !text.contains("\nwithout:"),
-            "{name}"
-        );
+        assert!(text.contains("\ndo: switch off ") && !text.contains("\nwithout:"), "{name}");
         assert_eq!(lesson.about.is_ablated, text.contains("switch off the rule"), "{name}");
     }
 }

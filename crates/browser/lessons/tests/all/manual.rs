@@ -31,9 +31,5 @@ fn the_tables_list_exactly_the_vocabulary() {
             listed.extend(quoted.map(|pattern| (part, pattern)));
         }
     }
-    assert!(
-        known == listed,
-        "the manual and the crate differ in {:#?}",
-        &known ^ &listed
-    );
+    assert!(known == listed, "the manual and the crate differ in {:#?}", &known ^ &listed);
 }

@@ -24,9 +24,7 @@ wait: three nodes have committed the first entry of term 2
 ";
 
 fn caption(lines: &str) -> String {
-    checked(&[TWO_LEADERS, lines].concat()).unwrap().steps[0]
-        .captions
-        .concat()
+    checked(&[TWO_LEADERS, lines].concat()).unwrap().steps[0].captions.concat()
 }
 
 #[test]

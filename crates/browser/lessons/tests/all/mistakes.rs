@@ -19,10 +19,7 @@ fn assert_refused(lines: &[&str], why: &str) {
 fn a_dead_condition_fails() {
     assert_refused(&["do: crash all", ">wait: a node leads"], "does not hold");
     assert_refused(&["do: crash the leader", ">check: a node leads"], "does not hold");
-    assert_refused(
-        &["do: crash the leader", ">check: no node leads for 2000 ms"],
-        "does not hold",
-    );
+    assert_refused(&["do: crash the leader", ">check: no node leads for 2000 ms"], "does not hold");
     assert_refused(&["step: Later", ">check: a node was elected"], "does not hold");
 }
 
@@ -36,42 +33,20 @@ fn what_does_not_exist_cannot_be_named() {
 #[test]
 fn a_wrong_expected_answer_fails() {
     assert_refused(&["ask: Q", ">right: A", "if: no node leads"], "choice is wrong");
-    assert_refused(
-        &["ask: Q", "right: A", "if: a node leads", ">wrong: B", "if: all run"],
-        "choice is right",
-    );
+    assert_refused(&["ask: Q", "right: A", "if: a node leads", ">wrong: B", "if: all run"], "choice is right");
     assert_refused(&[">step: S", "ask: Q", "answer: a candidate"], "does not exist");
-    assert_refused(
-        &[">step: S", "ask: Q", "answer: all except the running nodes"],
-        "does not exist",
-    );
+    assert_refused(&[">step: S", "ask: Q", "answer: all except the running nodes"], "does not exist");
 }
 
 #[test]
 fn a_task_needs_a_solution_that_makes_the_difference() {
     let solution = "solution: S\ndo: crash node 1";
-    assert_refused(
-        &["task: T", ">goal: G", "if: node 2 is down", solution],
-        "does not reach",
-    );
-    assert_refused(
-        &[">task: T", "goal: G", "if: a node leads", solution],
-        "without any action",
-    );
-    assert_refused(
-        &[">task: T", "allow: links", "goal: G", "if: node 1 is down", solution],
-        "cannot use",
-    );
+    assert_refused(&["task: T", ">goal: G", "if: node 2 is down", solution], "does not reach");
+    assert_refused(&[">task: T", "goal: G", "if: a node leads", solution], "without any action");
+    assert_refused(&[">task: T", "allow: links", "goal: G", "if: node 1 is down", solution], "cannot use");
     assert_refused(&[">task: T", "goal: G", "if: node 1 is down"], "“solution:”");
     assert_refused(
-        &[
-            "task: T",
-            "goal: G",
-            "if: a node crashed",
-            ">goal: Again",
-            "if: a node crashed",
-            solution,
-        ],
+        &["task: T", "goal: G", "if: a node crashed", ">goal: Again", "if: a node crashed", solution],
         "does not reach",
     );
 }
@@ -103,18 +78,8 @@ fn a_translation_has_the_same_texts_and_no_script() {
 
 #[test]
 fn files_have_limits() {
-    assert!(
-        checked(&"#".repeat(FILE_BYTES_MAX + 1))
-            .unwrap_err()
-            .why
-            .contains("256 KiB")
-    );
-    assert!(
-        checked(&["nodes: 10\n", START].concat())
-            .unwrap_err()
-            .why
-            .contains("1 to 9")
-    );
+    assert!(checked(&"#".repeat(FILE_BYTES_MAX + 1)).unwrap_err().why.contains("256 KiB"));
+    assert!(checked(&["nodes: 10\n", START].concat()).unwrap_err().why.contains("1 to 9"));
     assert_refused(&[&"say: S\n".repeat(1_996), ">say: S"], "2,000 lines");
     assert_refused(&[&format!(">wait: {}all run", "not ".repeat(39))], "40 words");
     assert_refused(&[&format!(">say: {}", "{all,all}".repeat(4_000))], "10,000 words");
@@ -124,17 +89,11 @@ fn files_have_limits() {
 fn runs_have_limits() {
     assert_refused(&[">do: push 201 items to queue 1"], "impossible");
     assert_refused(&[&"do: crash all\n".repeat(399), ">do: crash all"], "2,000 actions");
-    assert_refused(
-        &["do: crash all", ">check: all are down for 18446744073709551615 ms"],
-        "and 120.0",
-    );
+    assert_refused(&["do: crash all", ">check: all are down for 18446744073709551615 ms"], "and 120.0");
 }
 
 #[test]
 fn a_run_with_long_logs_ends_early() {
     let pushes = "do: push 200 items to queue 1\n".repeat(9);
-    assert_refused(
-        &["do: create_queue 7", &pushes, ">wait: an answered push is lost"],
-        "reaches a limit",
-    );
+    assert_refused(&["do: create_queue 7", &pushes, ">wait: an answered push is lost"], "reaches a limit");
 }

@@ -35,11 +35,8 @@ struct Pushed {
 
 impl<'a> Calls<'a> {
     pub(super) fn new(all: &'a [Receipt<'a>], earlier: &Items) -> Calls<'a> {
-        let mut pushed = BTreeMap::from_iter(
-            earlier
-                .iter()
-                .map(|(key, count)| (*key, vec![Pushed::default(); *count])),
-        );
+        let mut pushed =
+            BTreeMap::from_iter(earlier.iter().map(|(key, count)| (*key, vec![Pushed::default(); *count])));
         let (mut confirmed, mut popped) = (Vec::new(), Items::new());
         for call in all {
             let Operation::Write(write) = call.operation else {
@@ -51,10 +48,7 @@ impl<'a> Calls<'a> {
                     *popped.entry((*qid, item)).or_default() += 1
                 }
                 (_, Some((qid, items)), answer) => {
-                    let push = Pushed {
-                        sent: Some(call.sent),
-                        confirmed: answer.map(|(at, _)| at),
-                    };
+                    let push = Pushed { sent: Some(call.sent), confirmed: answer.map(|(at, _)| at) };
                     for item in items {
                         pushed.entry((qid, *item)).or_default().push(push);
                         confirmed.extend(answer.map(|_| (qid, *item)));
@@ -65,12 +59,7 @@ impl<'a> Calls<'a> {
         }
         let mut seen = BTreeSet::new();
         confirmed.retain(|key| seen.insert(*key));
-        Calls {
-            all,
-            pushed,
-            confirmed,
-            popped,
-        }
+        Calls { all, pushed, confirmed, popped }
     }
 
     /// Returns what the answers alone show: the first answer that is wrong, a repeated item, and different reads.
@@ -89,9 +78,7 @@ impl<'a> Calls<'a> {
     pub(super) fn harm_in_queue(&self, leader: NodeId, items: &dyn Fn(QueueId) -> Option<Vec<i64>>) -> Option<Harm> {
         let counted = |qid| {
             let mut counts: BTreeMap<i64, usize> = BTreeMap::new();
-            items(qid)?
-                .into_iter()
-                .for_each(|item| *counts.entry(item).or_default() += 1);
+            items(qid)?.into_iter().for_each(|item| *counts.entry(item).or_default() += 1);
             Some((qid, counts))
         };
         let qids = BTreeSet::from_iter(self.confirmed_items().map(|(qid, _)| qid));
@@ -196,13 +183,11 @@ mod tests {
     /// Judges calls that follow each other, each with its answer if it has one, and the queue 1 of a leader.
     fn harm(calls: &[Call<'_>], queue: Option<&[i64]>) -> Option<Harm> {
         let operations = Vec::from_iter(calls.iter().map(|(line, _)| node::command_line::parse(line).unwrap()));
-        let receipts = (0..)
-            .zip(operations.iter().zip(calls))
-            .map(|(turn, (operation, (_, answer)))| Receipt {
-                operation,
-                sent: Instant(10 * turn),
-                answer: answer.map(|answer| (Instant(10 * turn + 5), answer)),
-            });
+        let receipts = (0..).zip(operations.iter().zip(calls)).map(|(turn, (operation, (_, answer)))| Receipt {
+            operation,
+            sent: Instant(10 * turn),
+            answer: answer.map(|answer| (Instant(10 * turn + 5), answer)),
+        });
         let receipts = Vec::from_iter(receipts);
         let calls = Calls::new(&receipts, &Items::new());
         let in_answers = calls.harm_in_answers().first().copied();
@@ -227,12 +212,7 @@ mod tests {
     #[test]
     fn an_item_comes_twice_in_the_queue_or_in_the_answers() {
         let (item, pushed, leader) = (7, 1, LEADER);
-        let surplus = |popped| Harm::Surplus {
-            item,
-            pushed,
-            popped,
-            leader,
-        };
+        let surplus = |popped| Harm::Surplus { item, pushed, popped, leader };
         assert_eq!(harm(&[PUSH], Some(&[7, 7])), Some(surplus(0)));
         assert_eq!(harm(&[PUSH, POP], Some(&[7])), Some(surplus(1)));
         assert_eq!(harm(&[PUSH, POP, POP], None), Some(Harm::Twice { item, pushed }));
@@ -244,10 +224,7 @@ mod tests {
         let (item, empty) = (7, ("pop 1", Some(Err(QueueError::Empty))));
         let (later, top) = (("push 1 9", PUSH.1), ("top 1", Some(Ok(Answer::Item(9)))));
         assert_eq!(harm(&[PUSH, empty], None), Some(Harm::Skipped { item, got: None }));
-        assert_eq!(
-            harm(&[PUSH, later, top], None),
-            Some(Harm::Skipped { item, got: Some(9) })
-        );
+        assert_eq!(harm(&[PUSH, later, top], None), Some(Harm::Skipped { item, got: Some(9) }));
         assert_eq!(harm(&[later, PUSH, top], None), None);
         assert_eq!(harm(&[PUSH, ("pop 1", None), empty], None), None);
     }

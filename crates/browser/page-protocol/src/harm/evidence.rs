@@ -79,18 +79,11 @@ impl Evidence {
             RunEventKind::Invoked { operation, .. } if !self.has_room_for(operation) => {
                 self.overflow = self.overflow.or(Some(event.at));
             }
-            RunEventKind::Invoked { call, operation, .. } => self.calls.push(Call {
-                number: *call,
-                operation: operation.clone(),
-                sent: event.at,
-                answer: None,
-            }),
+            RunEventKind::Invoked { call, operation, .. } => {
+                self.calls.push(Call { number: *call, operation: operation.clone(), sent: event.at, answer: None })
+            }
             RunEventKind::Returned { call, result, .. } => {
-                if let Some(call) = self
-                    .calls
-                    .iter_mut()
-                    .rfind(|it| it.number == *call && it.answer.is_none())
-                {
+                if let Some(call) = self.calls.iter_mut().rfind(|it| it.number == *call && it.answer.is_none()) {
                     call.answer = Some((event.at, *result));
                     let seen = self.harm_at(event.at, &Witnesses::default());
                     seen.into_iter().for_each(|harm| self.add(event.at, harm));
@@ -126,9 +119,7 @@ impl Evidence {
                 view.entry(LogIndex(index)).map(|it| &it.payload)
                 && let Some((qid, pushed)) = write.pushes()
             {
-                pushed
-                    .iter()
-                    .for_each(|item| *items.entry((qid, *item)).or_default() += 1);
+                pushed.iter().for_each(|item| *items.entry((qid, *item)).or_default() += 1);
             }
         }
         if items.values().sum::<usize>() > CALLS_MAX {
@@ -178,10 +169,7 @@ impl Evidence {
             sent: call.sent,
             answer: call.answer.filter(|(ended, _)| *ended <= at),
         });
-        let found = self
-            .found
-            .iter()
-            .filter(|(then, harm)| *then <= at && harm.is_conflict());
+        let found = self.found.iter().filter(|(then, harm)| *then <= at && harm.is_conflict());
         let earlier = Earlier {
             items: if is_whole { self.items.clone() } else { Items::new() },
             conflicts: found.map(|(_, harm)| *harm).collect(),
@@ -192,9 +180,7 @@ impl Evidence {
     /// Reports whether it has found no harm of this kind yet.
     pub fn is_new(&self, harm: Harm) -> bool {
         let kind = std::mem::discriminant(&harm);
-        self.found
-            .iter()
-            .all(|(_, known)| std::mem::discriminant(known) != kind)
+        self.found.iter().all(|(_, known)| std::mem::discriminant(known) != kind)
     }
 
     /// Remembers harm, if it is the first of its kind.
@@ -216,14 +202,8 @@ mod tests {
         let mut evidence = Evidence::default();
         for (number, (line, result)) in (0..).zip(pushes.chain([("pop 1".to_owned(), Err(QueueError::Empty))])) {
             let (client, call, operation) = (1, CallNumber(number), line.parse().unwrap());
-            let steps = [
-                RunEventKind::Invoked {
-                    client,
-                    call,
-                    operation,
-                },
-                RunEventKind::Returned { client, call, result },
-            ];
+            let steps =
+                [RunEventKind::Invoked { client, call, operation }, RunEventKind::Returned { client, call, result }];
             for (at, what) in (2 * number..).map(Instant).zip(steps) {
                 evidence.note_call(&RunEvent { at, what });
             }

@@ -160,25 +160,18 @@ impl Model {
         const NAMED_MAX: usize = 8;
         let queues = &self.live.leader()?.queues;
         let (what, wanted, existing): (_, _, Vec<String>) = match (operation, error) {
-            (_, QueueError::NoSuchQueue) => (
-                "id",
-                operation.qid()?.to_string(),
-                queues.queues.iter().map(|queue| queue.qid.to_string()).collect(),
-            ),
-            (Operation::Read(Read::GetQid { label }), QueueError::NoSuchLabel) => (
-                "label",
-                label.to_string(),
-                queues.queues.iter().map(|queue| queue.label.to_string()).collect(),
-            ),
+            (_, QueueError::NoSuchQueue) => {
+                ("id", operation.qid()?.to_string(), queues.queues.iter().map(|queue| queue.qid.to_string()).collect())
+            }
+            (Operation::Read(Read::GetQid { label }), QueueError::NoSuchLabel) => {
+                ("label", label.to_string(), queues.queues.iter().map(|queue| queue.label.to_string()).collect())
+            }
             _ => return None,
         };
         let more = if queues.count as usize > NAMED_MAX { ", …" } else { "" };
         Some(match existing.len() {
             0 => format!("no queue has {what} {wanted}; there are no queues yet. Use create_queue first"),
-            1 => format!(
-                "no queue has {what} {wanted}; the only queue has {what} {}",
-                existing[0]
-            ),
+            1 => format!("no queue has {what} {wanted}; the only queue has {what} {}", existing[0]),
             _ => format!(
                 "no queue has {what} {wanted}; existing {what}s are {}{more}",
                 existing[..existing.len().min(NAMED_MAX)].join(", ")
@@ -225,9 +218,7 @@ impl Model {
                 self.pace_request(self.now);
                 for id in self.members() {
                     let own = work.requests.extract_if(.., |(to, ..)| *to == id);
-                    let messages: Vec<_> = own
-                        .map(|(_, request, body)| ToNode::Request { request, body })
-                        .collect();
+                    let messages: Vec<_> = own.map(|(_, request, body)| ToNode::Request { request, body }).collect();
                     if !messages.is_empty() {
                         self.send_all_to_node(id, messages);
                     }

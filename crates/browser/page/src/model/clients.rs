@@ -204,9 +204,7 @@ impl Clients {
     }
 
     fn jobs(&self) -> impl Iterator<Item = &Job> {
-        self.waiting
-            .iter()
-            .chain(self.slots.iter().filter_map(|slot| slot.job.as_ref()))
+        self.waiting.iter().chain(self.slots.iter().filter_map(|slot| slot.job.as_ref()))
     }
 
     /// Reports whether a call in the journal has no result yet.
@@ -216,14 +214,12 @@ impl Clients {
 
     /// Reports whether a call of the person has none.
     pub(super) fn has_call_of_person(&self) -> bool {
-        self.jobs()
-            .any(|job| job.told.is_some_and(|told| told.author == Author::Person))
+        self.jobs().any(|job| job.told.is_some_and(|told| told.author == Author::Person))
     }
 
     /// Reports whether a call of a script or of the load has none.
     pub(super) fn has_call_of_others(&self) -> bool {
-        self.jobs()
-            .any(|job| job.told.is_none_or(|told| told.author != Author::Person))
+        self.jobs().any(|job| job.told.is_none_or(|told| told.author != Author::Person))
     }
 
     /// Reports whether no operation is waiting or in progress.
@@ -263,20 +259,11 @@ impl Clients {
         told: Option<ToldCall>,
         purpose: Purpose,
     ) -> Option<Ended> {
-        let mut job = Job {
-            operation,
-            told,
-            submitted: now,
-            submitted_wall_ms: wall_ms,
-            purpose,
-            earlier: Vec::new(),
-        };
+        let mut job = Job { operation, told, submitted: now, submitted_wall_ms: wall_ms, purpose, earlier: Vec::new() };
         if job.keeps_order() {
             // A call that was made in a lesson is on every side.
             let is_everywhere = |other: &Job| other.keeps_order() && other.side(&self.sides).is_none();
-            let earlier = self
-                .jobs()
-                .filter(|other| other.is_in_line_with(&job, &self.sides) || is_everywhere(other));
+            let earlier = self.jobs().filter(|other| other.is_in_line_with(&job, &self.sides) || is_everywhere(other));
             job.earlier = earlier.filter_map(Job::id).collect();
         }
         let in_line = self.waiting.len();
@@ -284,10 +271,7 @@ impl Clients {
             self.waiting.push_back(job);
             return None;
         }
-        Some(Ended {
-            overloaded: Some(in_line),
-            ..job.cancelled(now, wall_ms)
-        })
+        Some(Ended { overloaded: Some(in_line), ..job.cancelled(now, wall_ms) })
     }
 
     /// Returns the wall time since which no operation has got a result, in milliseconds.
@@ -306,10 +290,7 @@ impl Clients {
             return;
         };
         let job = slot.job.as_ref();
-        if job
-            .and_then(|job| job.side(&self.sides))
-            .is_some_and(|side| !side.contains(&from))
-        {
+        if job.and_then(|job| job.side(&self.sides)).is_some_and(|side| !side.contains(&from)) {
             return;
         }
         slot.client.receive(now, from, request, reply);
@@ -369,9 +350,7 @@ impl Clients {
         if self.leader.is_none_or(|(_, known)| known <= term) {
             self.leader = Some((node, term));
         }
-        self.slots
-            .iter_mut()
-            .for_each(|slot| slot.client.leading(now, node, term));
+        self.slots.iter_mut().for_each(|slot| slot.client.leading(now, node, term));
     }
 
     /// Advances all clients, and returns what the caller must do.
@@ -401,8 +380,7 @@ impl Clients {
                     if slot.key.replace((session, sequence)) != slot.key
                         && told.as_ref().is_some_and(|told| told.label.is_none())
                     {
-                        self.records
-                            .push(Record::Client(number, ClientEvent::Sent(session, sequence)));
+                        self.records.push(Record::Client(number, ClientEvent::Sent(session, sequence)));
                     }
                 }
                 if let Some(told) = told.filter(|told| told.beside.is_some()) {
@@ -442,10 +420,7 @@ impl Clients {
         let job = job?;
         if let Some(told) = job.told {
             // A call fails with the creation of its queue.
-            self.records.extend(
-                told.label
-                    .map(|_| Record::Begun(told.id, client, job.operation.clone())),
-            );
+            self.records.extend(told.label.map(|_| Record::Begun(told.id, client, job.operation.clone())));
             self.records.push(Record::Client(client, event));
         }
         Some(Ended {
@@ -465,11 +440,7 @@ impl Clients {
 
     /// Returns when to call [`Clients::poll`] next.
     pub(super) fn deadline(&self) -> Instant {
-        self.slots
-            .iter()
-            .map(|slot| slot.client.deadline())
-            .min()
-            .unwrap_or(Instant::NEVER)
+        self.slots.iter().map(|slot| slot.client.deadline()).min().unwrap_or(Instant::NEVER)
     }
 
     /// Gives up all operations. Returns the answers for those that were still waiting.
@@ -515,19 +486,15 @@ impl Clients {
             return false;
         };
         let slot = &mut self.slots[position];
-        let operation = job.label().map_or_else(
-            || job.operation.clone(),
-            |label| Operation::Write(Write::CreateQueue { label }),
-        );
+        let operation =
+            job.label().map_or_else(|| job.operation.clone(), |label| Operation::Write(Write::CreateQueue { label }));
         let begun = job.told.filter(|told| told.label.is_none());
         slot.job = Some(job);
         slot.confine(&self.members, &self.sides);
         let taken = slot.client.submit(now, operation.clone()).is_ok();
         if taken {
-            self.records
-                .extend(begun.map(|told| Record::Begun(told.id, position as u16, operation.clone())));
-            self.events
-                .push((now, position as u16, ClientEvent::Invoked(operation)));
+            self.records.extend(begun.map(|told| Record::Begun(told.id, position as u16, operation.clone())));
+            self.events.push((now, position as u16, ClientEvent::Invoked(operation)));
         } else if let Some(job) = slot.job.take() {
             self.waiting.insert(next, job);
         }
@@ -543,12 +510,7 @@ impl Clients {
         if let Some((leader, term)) = self.leader {
             client.leading(now, leader, term);
         }
-        self.slots.push(ClientSlot {
-            client,
-            job: None,
-            key: None,
-            has_session: false,
-        });
+        self.slots.push(ClientSlot { client, job: None, key: None, has_session: false });
         number
     }
 }

@@ -243,12 +243,7 @@ impl Model {
             Command::IsolateOrRejoin(id) => self.isolate_or_rejoin(id),
             Command::DeafenOrHeal(id) => self.deafen_or_heal(id),
             Command::ChangeLinks(changes) => self.change_links(changes),
-            Command::TuneLink {
-                from,
-                to,
-                delay_ms,
-                loss_percent,
-            } => self.tune_link(from, to, delay_ms, loss_percent),
+            Command::TuneLink { from, to, delay_ms, loss_percent } => self.tune_link(from, to, delay_ms, loss_percent),
             Command::RepairAll => self.repair_all(),
             Command::CutOrRepair => self.cut_or_repair(),
             Command::SetStanding(id, goal) => self.set_standing(id, goal),
@@ -295,9 +290,9 @@ impl Model {
             Command::SaveState(id) if self.shown().node(id).is_some_and(Node::is_up) => {
                 self.save(Request::SaveState(id));
             }
-            Command::SaveState(id) => self.notify(format!(
-                "{id} is not running, so its state cannot be saved. Start it first."
-            )),
+            Command::SaveState(id) => {
+                self.notify(format!("{id} is not running, so its state cannot be saved. Start it first."))
+            }
             Command::SaveActivity(id) => self.save(Request::SaveActivity(id)),
             Command::OpenRun(message) => self.open_run(message),
             Command::OpenLink(kind, link) => self.open_link(kind, link),
@@ -313,15 +308,7 @@ impl Model {
             Command::OpenLesson(file, bookmark) => self.open_lesson(file, bookmark),
             Command::OpenLessonLink(base64) => self.open_lesson_link(base64),
             Command::OpenDare(rule) => self.open_dare(rule),
-            Command::TryChange {
-                change,
-                nodes,
-                is_stuck,
-            } => self.try_change(OwnDare {
-                change,
-                nodes,
-                is_stuck,
-            }),
+            Command::TryChange { change, nodes, is_stuck } => self.try_change(OwnDare { change, nodes, is_stuck }),
             Command::OpenNextDare { except } => self.open_next_dare(except),
             Command::CloseLesson => self.close_lesson(),
             Command::Learn(request) => self.learn(request),

@@ -71,9 +71,7 @@ impl Model {
         let pushes = |entry: &Entry<ftqueue::Command>, wanted: i64| matches!(entry.payload, Payload::Command(ftqueue::Command::Write { write: Write::Push { item, .. }, .. }) if item == wanted);
         let is_logged = |item| (self.shown().nodes().flat_map(|node| &node.log)).any(|entry| pushes(entry, item));
         let is_queued = |item| queue.is_some_and(|queue| queue.items.contains(&item));
-        queue_items::offer(self.console.passed_items, &|item| {
-            is_queued(item) || (self.shows_dare() && is_logged(item))
-        })
+        queue_items::offer(self.console.passed_items, &|item| is_queued(item) || (self.shows_dare() && is_logged(item)))
     }
 
     /// Reports whether a button has chosen this label.
@@ -125,11 +123,7 @@ impl Model {
         let is_unused = |label: &Label| queues.iter().all(|queue| queue.label != *label);
         let label = (first..=LABEL_MAX).map(Label).find(is_unused).unwrap_or(FIRST_LABEL);
         self.console.last_label = self.console.last_label.max(Some(label));
-        self.enter(
-            &format!("create_queue {label}"),
-            Caller::Button(None),
-            AfterLine::Nothing,
-        );
+        self.enter(&format!("create_queue {label}"), Caller::Button(None), AfterLine::Nothing);
     }
 
     /// Runs the lines that a person has typed. Each starts when the one before it has its result.
@@ -161,11 +155,7 @@ impl Model {
         let mut lines = self.console.next_lines.take().unwrap_or_default();
         let Some(line) = lines.pop_front() else { return };
         // Slow motion shows only the last one, so that the others do not wait for it.
-        let caller = if lines.is_empty() {
-            Caller::Person
-        } else {
-            Caller::Script
-        };
+        let caller = if lines.is_empty() { Caller::Person } else { Caller::Script };
         self.console.next_lines = Some(lines);
         self.enter(&line, caller, AfterLine::NextLine);
     }

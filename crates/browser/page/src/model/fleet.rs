@@ -161,11 +161,7 @@ impl Model {
             return Err(format!("{id} is running already"));
         }
         let boot = slot.boot + 1;
-        *slot = Slot {
-            boot,
-            segments: 0,
-            worker: Some(Worker::default()),
-        };
+        *slot = Slot { boot, segments: 0, worker: Some(Worker::default()) };
         self.effect(Effect::StartWorker(id));
         Ok(boot)
     }
@@ -176,10 +172,7 @@ impl Model {
             return Ok(());
         }
         let members = self.live.nodes().count();
-        Err(format!(
-            "there is no node {}; nodes are numbered from 1 to {members}",
-            id.0
-        ))
+        Err(format!("there is no node {}; nodes are numbered from 1 to {members}", id.0))
     }
 
     /// Ends a node's Worker at once. Returns whether there was one.
@@ -197,11 +190,7 @@ impl Model {
         let links = self.fleet.links.clone();
         let own = links.iter().filter(|link| link.from == id);
         boot.links = own.map(|link| (link.to, link.settings)).collect();
-        self.effect(Effect::Boot {
-            boot: Box::new(boot),
-            sent_at,
-            is_recorded: self.recorder.failure.is_none(),
-        });
+        self.effect(Effect::Boot { boot: Box::new(boot), sent_at, is_recorded: self.recorder.failure.is_none() });
         for link in links.iter().filter(|link| link.to == id && link.settings.cut) {
             let peer = link.from;
             self.send_to_node(id, ToNode::SetInbound { peer, cut: true });
@@ -273,10 +262,7 @@ impl Model {
     /// Gives all links the settings of the page. Cut links stay cut.
     pub(super) fn apply_link_settings(&mut self) {
         for link in &mut self.fleet.links {
-            link.settings = LinkSettings {
-                cut: link.settings.cut,
-                ..self.settings.link()
-            };
+            link.settings = LinkSettings { cut: link.settings.cut, ..self.settings.link() };
         }
         self.send_links(1);
     }

@@ -63,16 +63,8 @@ impl Model {
         if self.slowed().is_some() && (is_slow || !self.clients.has_one_in_line()) {
             return None;
         }
-        let times = if self.clients.are_idle() {
-            REST
-        } else {
-            REST_WHILE_CLIENTS_WAIT
-        };
-        let rest_ms_min = if self.shows_passing_time() && !is_slow {
-            MOVING_FRAME_MS - took_ms
-        } else {
-            0.0
-        };
+        let times = if self.clients.are_idle() { REST } else { REST_WHILE_CLIENTS_WAIT };
+        let rest_ms_min = if self.shows_passing_time() && !is_slow { MOVING_FRAME_MS - took_ms } else { 0.0 };
         Some((took_ms * times).min(REST_MS_MAX).max(rest_ms_min)).filter(|rest_ms| *rest_ms >= FRAME_MS)
     }
 }

@@ -98,10 +98,7 @@ impl Model {
         if text.len() <= STORED_BYTES_MAX {
             let mut earlier = self.logs_setup.earlier.clone();
             earlier.retain(|text| text.len() <= STORED_BYTES_MAX);
-            self.later_effect(LaterEffect::StoreLogs {
-                text: text.clone(),
-                earlier,
-            });
+            self.later_effect(LaterEffect::StoreLogs { text: text.clone(), earlier });
         }
         self.show_logs_text(text);
     }

@@ -87,11 +87,7 @@ impl Model {
 
     fn note_topic(&mut self, address: &Address) {
         self.history.lesson_changes = self.lesson_changes();
-        let topic = if self.shows_gallery() {
-            Topic::Gallery
-        } else {
-            self.topic_of_lesson()
-        };
+        let topic = if self.shows_gallery() { Topic::Gallery } else { self.topic_of_lesson() };
         let before = replace(&mut self.history.topic, topic.clone());
         // If the address has another topic, a link or one of the browser's buttons has led here, and the history has this step already.
         if before != topic && address.topic() == before {
@@ -134,10 +130,7 @@ impl Model {
         self.stop_playing();
         self.close_gallery();
         self.touch();
-        let has_episode = matches!(
-            address.fragment,
-            Some(Fragment::Run(LinkKind::Episode | LinkKind::WhatIf))
-        );
+        let has_episode = matches!(address.fragment, Some(Fragment::Run(LinkKind::Episode | LinkKind::WhatIf)));
         match topic {
             Topic::Gallery => return self.open_gallery(),
             Topic::Named(name) if !is_open => return self.open_named_lesson(name),

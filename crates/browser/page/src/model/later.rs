@@ -73,11 +73,7 @@ impl Model {
             LaterInput::Room(room) => self.note_room(room),
             LaterInput::StoredDraft(stored) => self.read_stored_draft(stored),
             LaterInput::DraftNotStored(stored) => self.draft_was_not_stored(stored),
-            LaterInput::Searched {
-                search,
-                position,
-                report,
-            } => {
+            LaterInput::Searched { search, position, report } => {
                 if let Some(parts) = self.questions {
                     (parts.receive_report)(self, search, position, report);
                 }

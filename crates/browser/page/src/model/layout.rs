@@ -18,12 +18,7 @@ pub(super) struct Layout {
 
 impl Layout {
     pub(super) fn new(unfolded: Unfolded) -> Layout {
-        Layout {
-            unfolded,
-            side_tab: SideTab::Story,
-            selected: Selection::Leader,
-            notices: Vec::new(),
-        }
+        Layout { unfolded, side_tab: SideTab::Story, selected: Selection::Leader, notices: Vec::new() }
     }
 }
 
@@ -88,10 +83,7 @@ impl Model {
 
     /// Shows a notice about the live cluster, but not beside the nodes of a simulated lesson.
     pub(super) fn notify_of_live(&mut self, text: String) {
-        self.show_notice(Notice {
-            is_of_live: true,
-            ..Notice::plain(text)
-        });
+        self.show_notice(Notice { is_of_live: true, ..Notice::plain(text) });
     }
 
     /// Reports whether the panel for reading shows the list of sentences.

@@ -142,9 +142,7 @@ impl Model {
 
     /// Reports whether the story tells a step of a lesson, so that the step's text waits.
     pub fn tells_step(&self) -> bool {
-        let is_playing = self
-            .slowed()
-            .is_some_and(|slowed| !slowed.is_paused && !slowed.has_stills);
+        let is_playing = self.slowed().is_some_and(|slowed| !slowed.is_paused && !slowed.has_stills);
         is_playing && self.shows_run_of(|view| view.task.is_none())
     }
 
@@ -381,10 +379,7 @@ impl Model {
             },
             Some(Coming::Linked | Coming::Opened(_)) | None => return,
         };
-        if let Some((file, bookmark)) = files
-            .into_iter()
-            .find(|(file, _)| file.name.eq_ignore_ascii_case(&name))
-        {
+        if let Some((file, bookmark)) = files.into_iter().find(|(file, _)| file.name.eq_ignore_ascii_case(&name)) {
             return self.open_lesson(file, bookmark);
         }
         let name = ftqueue::shortened(&name, 60);

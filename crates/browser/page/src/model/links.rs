@@ -34,11 +34,7 @@ impl Model {
                 self.act_on_link(peer, id, deafens);
             }
         }
-        self.effect(Effect::Announce(if deafens {
-            format!("{id} is deaf")
-        } else {
-            format!("{id} hears again")
-        }));
+        self.effect(Effect::Announce(if deafens { format!("{id} is deaf") } else { format!("{id} hears again") }));
     }
 
     /// Sets whether each direction of these links is cut. If one is open, neither node counts as isolated any more.
@@ -93,9 +89,7 @@ impl Model {
         }
         let is_usual = |values: &(u64, f64)| 2 * all.iter().filter(|(_, other)| other == values).count() >= all.len();
         let usual = all.iter().map(|(_, values)| *values).find(is_usual);
-        let unusual = all
-            .iter()
-            .filter(|(_, values)| usual.is_some_and(|usual| usual != *values));
+        let unusual = all.iter().filter(|(_, values)| usual.is_some_and(|usual| usual != *values));
         unusual.map(|(ends, _)| *ends).collect()
     }
 
@@ -107,12 +101,7 @@ impl Model {
     /// Sets the delay and the loss of one direction of a link of the live cluster.
     pub(super) fn tune_link(&mut self, from: NodeId, to: NodeId, delay_ms: u64, loss_percent: u64) {
         if self.can_tune_links() && self.fleet.link(from, to).is_some() {
-            let setting = Setting::Link {
-                from,
-                to,
-                delay_ms,
-                loss_percent,
-            };
+            let setting = Setting::Link { from, to, delay_ms, loss_percent };
             self.note_act(Author::Person, ToldAct::Set(setting));
             self.tell_link_ends(from, to, &|link| {
                 (link.delay_us, link.loss) = (delay_ms * 1_000, loss_percent as f64 / 100.0);
@@ -121,10 +110,7 @@ impl Model {
     }
 
     fn act_on_link(&mut self, from: NodeId, to: NodeId, cut: bool) {
-        let settings = LinkSettings {
-            cut,
-            ..self.link(from, to).unwrap_or(self.settings.link())
-        };
+        let settings = LinkSettings { cut, ..self.link(from, to).unwrap_or(self.settings.link()) };
         self.act(UserAction::SetLink { from, to, settings });
     }
 

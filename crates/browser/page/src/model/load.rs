@@ -31,20 +31,9 @@ const WINDOW_MS: f64 = 2_000.0;
 /// The most operations in progress at once, so that they do not pile up in front of a slow cluster.
 const IN_PROGRESS_MAX: u32 = 1_024;
 /// The number of operations per virtual second.
-pub const RATE: Range = Range {
-    label: "Operations per second",
-    unit: "ops/s",
-    least: 1.0,
-    most: 5_000.0,
-    whole: true,
-};
+pub const RATE: Range = Range { label: "Operations per second", unit: "ops/s", least: 1.0, most: 5_000.0, whole: true };
 /// The number of operations that are submitted together.
-pub const BATCH: Range = Range {
-    label: "Batch",
-    unit: "ops/batch",
-    most: 500.0,
-    ..RATE
-};
+pub const BATCH: Range = Range { label: "Batch", unit: "ops/batch", most: 500.0, ..RATE };
 
 /// The operations of a load.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,11 +48,8 @@ pub enum Mix {
 
 impl Mix {
     /// Each mix with its name.
-    pub const ALL: [(Mix, &'static str); 3] = [
-        (Mix::Pushes, "push only"),
-        (Mix::PushesAndPops, "push and pop"),
-        (Mix::HalfReads, "half reads"),
-    ];
+    pub const ALL: [(Mix, &'static str); 3] =
+        [(Mix::Pushes, "push only"), (Mix::PushesAndPops, "push and pop"), (Mix::HalfReads, "half reads")];
 
     /// Returns the operation with this number.
     fn operation(self, number: u64, qid: QueueId) -> Operation {
@@ -149,11 +135,7 @@ pub struct Plan {
 
 impl Default for Plan {
     fn default() -> Plan {
-        Plan {
-            rate: 100,
-            batch: 1,
-            mix: Mix::PushesAndPops,
-        }
+        Plan { rate: 100, batch: 1, mix: Mix::PushesAndPops }
     }
 }
 
@@ -212,18 +194,12 @@ impl Model {
     }
 
     fn set_loss(&mut self, loss_percent: f64) {
-        self.change_settings(Settings {
-            loss_percent,
-            ..self.settings
-        });
+        self.change_settings(Settings { loss_percent, ..self.settings });
     }
 
     /// Returns the settings for the next visit. A loss that only a load has set is not part of them.
     pub(super) fn lasting_settings(&self) -> Settings {
-        Settings {
-            loss_percent: self.load.run.loss_before.unwrap_or(self.settings.loss_percent),
-            ..self.settings
-        }
+        Settings { loss_percent: self.load.run.loss_before.unwrap_or(self.settings.loss_percent), ..self.settings }
     }
 
     fn start_load(&mut self, loss_before: Option<f64>) {
@@ -277,9 +253,7 @@ impl Model {
             other => {
                 self.stop_load();
                 let why = other.map_or_else(|failure| failure.to_string(), |answer| answer.to_string());
-                self.notify_of_live(format!(
-                    "The load has stopped, because it could not create its queue: {why}."
-                ));
+                self.notify_of_live(format!("The load has stopped, because it could not create its queue: {why}."));
             }
         }
     }
@@ -357,9 +331,7 @@ impl Run {
         let first = self.submitted;
         self.submitted += count;
         self.in_progress += count as u32;
-        (first..first + count)
-            .map(|number| mix.operation(number, qid))
-            .collect()
+        (first..first + count).map(|number| mix.operation(number, qid)).collect()
     }
 
     fn numbers(&mut self, now_wall_ms: f64) -> Option<Numbers> {
@@ -367,11 +339,7 @@ impl Run {
             return None;
         }
         self.shown_wall_ms = now_wall_ms;
-        while self
-            .returned
-            .front()
-            .is_some_and(|(at, _)| *at < self.ran_ms - WINDOW_MS)
-        {
+        while self.returned.front().is_some_and(|(at, _)| *at < self.ran_ms - WINDOW_MS) {
             self.returned.pop_front();
         }
         let mut took: Vec<f64> = self.returned.iter().map(|(_, took_ms)| *took_ms).collect();

@@ -133,12 +133,7 @@ impl Model {
         }
         self.changes.admin.submit(request.clone());
         self.record_requests(Some(request.clone()));
-        self.changes.open.push(OpenRequest {
-            request,
-            is_accepted: false,
-            script,
-            began_wall_ms: self.wall_ms,
-        });
+        self.changes.open.push(OpenRequest { request, is_accepted: false, script, began_wall_ms: self.wall_ms });
         if script.is_some() {
             self.set_alarm(Alarm::MemberChanges, PATIENCE_MS);
         }

@@ -96,9 +96,7 @@ impl Model {
     /// Tells the recorder, the clients and the scripts that the Worker of a node has ended.
     pub(super) fn mark_stopped(&mut self, id: NodeId, failure: Option<String>) {
         self.stop_awaiting(id);
-        let why = failure
-            .clone()
-            .unwrap_or_else(|| format!("{id} was crashed before it had booted"));
+        let why = failure.clone().unwrap_or_else(|| format!("{id} was crashed before it had booted"));
         self.live.stopped(id, self.now, failure);
         let (node, boot, at) = (id, self.fleet.boot_number(id), self.now);
         let segments = self.fleet.segments_posted(id);

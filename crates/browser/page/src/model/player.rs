@@ -106,11 +106,7 @@ impl Model {
 
     /// Reports whether time passes at the shown instant: in the live cluster, or because the past is played.
     pub fn shown_time_runs(&self) -> bool {
-        if self.shows_past() {
-            self.plays_past()
-        } else {
-            !self.is_stopped
-        }
+        if self.shows_past() { self.plays_past() } else { !self.is_stopped }
     }
 
     /// Reports whether a call waits for an earlier one or for its queue, at the shown instant.
@@ -129,11 +125,7 @@ impl Model {
             None if self.shows_past() => return None,
             None => (self.slow()?.pacer, self.is_stopped),
         };
-        Some(Slowed {
-            slowest: pacer.slowest(),
-            is_paused,
-            has_stills: pacer.has_stills(),
-        })
+        Some(Slowed { slowest: pacer.slowest(), is_paused, has_stills: pacer.has_stills() })
     }
 
     /// Returns how the clock of the live cluster must run, if it is slowed.
@@ -177,10 +169,7 @@ impl Model {
         }
         let Clicks { last_wall_ms, quick } = self.player.clicks;
         let is_quick = self.wall_ms - last_wall_ms < QUICK_CLICK_MS;
-        self.player.clicks = Clicks {
-            last_wall_ms: self.wall_ms,
-            quick: if is_quick { quick + 1 } else { 0 },
-        };
+        self.player.clicks = Clicks { last_wall_ms: self.wall_ms, quick: if is_quick { quick + 1 } else { 0 } };
         let may_hurry = self.tempo == Tempo::Reading && !self.browser.prefers_reduced_motion;
         let beginning = self.live_story().place_at(Instant::NEVER);
         self.player.present = Present::Slow(SlowMotion {

@@ -161,11 +161,7 @@ impl Model {
     /// Notes a question, and reports whether there is a recorder to answer it. If not, it is refused at once.
     pub(super) fn prepare_question(&mut self, ticket: Ticket, awaited: Option<NodeId>) -> bool {
         match self.recorder.failure {
-            None => self.recorder.questions.push(OpenQuestion {
-                ticket,
-                awaited,
-                then: None,
-            }),
+            None => self.recorder.questions.push(OpenQuestion { ticket, awaited, then: None }),
             Some(why) => self.refuse(ticket, why.to_owned()),
         }
         self.recorder.failure.is_none()

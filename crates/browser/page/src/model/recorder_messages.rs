@@ -70,12 +70,7 @@ impl Model {
                 }
                 self.stop_for_rollback(to);
             }
-            FromRecorder::Resume {
-                at,
-                epoch,
-                nodes,
-                requests,
-            } => {
+            FromRecorder::Resume { at, epoch, nodes, requests } => {
                 self.show(None);
                 self.run_freely();
                 self.resume(at, epoch, nodes);

@@ -75,11 +75,7 @@ impl Model {
         let work = self.clients.replace_all(self.now, self.wall_ms, to);
         self.rollback.stopped = Some(Stopped {
             ran: ran.clone(),
-            reason: if to.is_some() {
-                Restart::Rollback
-            } else {
-                Restart::Recovery
-            },
+            reason: if to.is_some() { Restart::Rollback } else { Restart::Recovery },
         });
         self.record_client_events(work.events);
         self.send_client_events();
@@ -105,12 +101,7 @@ impl Model {
         self.home.epoch = epoch;
         // Without files, the recorder sends the new logs along. An undo has none: it returns to the logs of the epoch before.
         let new_log = |node: &mut Resumed| Some((node.id, node.from.as_mut()?.file.take()?));
-        let logs = Vec::from_iter(
-            nodes
-                .iter_mut()
-                .filter(|_| self.home.in_memory.is_some())
-                .filter_map(new_log),
-        );
+        let logs = Vec::from_iter(nodes.iter_mut().filter(|_| self.home.in_memory.is_some()).filter_map(new_log));
         if !logs.is_empty() {
             self.effect(Effect::KeepLogs(epoch, logs));
         }

@@ -112,11 +112,7 @@ impl Model {
                 moment.name, moment.at
             )
         });
-        self.scripts.submits.push_back(Submit {
-            ticket,
-            wall_ms: self.wall_ms,
-            in_branch,
-        });
+        self.scripts.submits.push_back(Submit { ticket, wall_ms: self.wall_ms, in_branch });
         self.set_alarm(Alarm::Submits, ANSWER_MS_MAX);
         self.enter(line, Caller::Script, AfterLine::Answer(ticket));
     }
@@ -155,10 +151,7 @@ impl Model {
                 "no answer within {} s: {why}. The operation is still in progress and may be applied",
                 ANSWER_MS_MAX / 1_000.0
             );
-            let outcome = ResultOutcome {
-                wall_ms: self.wall_ms - wall_ms,
-                ..ResultOutcome::immediate(false, text)
-            };
+            let outcome = ResultOutcome { wall_ms: self.wall_ms - wall_ms, ..ResultOutcome::immediate(false, text) };
             self.answer_submit(ticket, outcome);
         }
     }

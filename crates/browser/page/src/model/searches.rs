@@ -132,12 +132,7 @@ impl Model {
     fn begin_search(&mut self, kind: Kind) -> u32 {
         self.cancel_search();
         let (number, began_wall_ms) = (self.next_question_number(), self.wall_ms);
-        self.change_searches().running = Some(Running {
-            number,
-            kind,
-            began_wall_ms,
-            workers: Vec::new(),
-        });
+        self.change_searches().running = Some(Running { number, kind, began_wall_ms, workers: Vec::new() });
         number
     }
 

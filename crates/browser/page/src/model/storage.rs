@@ -126,11 +126,7 @@ impl Model {
         self.storage.explained_next = 0;
         for ((id, boot), why) in explained {
             if self.fleet.boot_number(id) == boot {
-                let why = if gone.contains(&(id, boot)) {
-                    DELETED.to_owned()
-                } else {
-                    why
-                };
+                let why = if gone.contains(&(id, boot)) { DELETED.to_owned() } else { why };
                 self.node_died(id, why, Remedy::Restart);
             }
         }
@@ -191,21 +187,14 @@ impl Model {
         let has_files = |node: &&Node| !self.storage.gone.contains(&(node.id, node.boot));
         let with_files = || self.live.nodes().filter(has_files);
         let why = with_files().find_map(|node| node.lacks_room.as_ref())?;
-        let who = names(
-            with_files()
-                .filter(|node| node.lacks_room.is_some())
-                .map(|node| node.id),
-        );
+        let who = names(with_files().filter(|node| node.lacks_room.is_some()).map(|node| node.id));
         let share = match (room.quota_bytes, room.used_bytes) {
-            (Some(quota), Some(usage)) if quota - usage < LEFT_BYTES_MAX => format!(
-                " The browser lets this site store {}, and {} are in use.",
-                megabytes(quota),
-                megabytes(usage)
-            ),
-            (_, Some(usage)) => format!(
-                " {} are in use; the browser does not say how much this site may store.",
-                megabytes(usage)
-            ),
+            (Some(quota), Some(usage)) if quota - usage < LEFT_BYTES_MAX => {
+                format!(" The browser lets this site store {}, and {} are in use.", megabytes(quota), megabytes(usage))
+            }
+            (_, Some(usage)) => {
+                format!(" {} are in use; the browser does not say how much this site may store.", megabytes(usage))
+            }
             (_, None) => String::new(),
         };
         let help = match self.unused_clusters() {
@@ -243,9 +232,5 @@ fn megabytes(bytes: f64) -> String {
     }
     let tenths = (bytes / if bytes < 1e9 { 1e5 } else { 1e8 } + 0.5) as u64;
     let number = format!("{}.{}", tenths / 10, tenths % 10);
-    if bytes < 1e9 {
-        format!("{number} MB")
-    } else {
-        format!("{number} GB")
-    }
+    if bytes < 1e9 { format!("{number} MB") } else { format!("{number} GB") }
 }

@@ -58,11 +58,7 @@ impl Model {
     pub(super) fn set_stopped(&mut self, stopped: bool) {
         self.is_stopped = stopped;
         if stopped {
-            let setting = ClockSetting {
-                rate: 0.0,
-                until: None,
-                ..self.clock_setting()
-            };
+            let setting = ClockSetting { rate: 0.0, until: None, ..self.clock_setting() };
             self.set_clock(setting);
         } else {
             self.console.waits_at_cut = false;
@@ -97,11 +93,7 @@ impl Model {
         if self.clock.stands() && !self.awaits_nodes() {
             let present = self.clock_setting();
             let next = present.virtual_now + Duration(1);
-            self.set_clock(ClockSetting {
-                virtual_now: next,
-                until: present.until.and(Some(next)),
-                ..present
-            });
+            self.set_clock(ClockSetting { virtual_now: next, until: present.until.and(Some(next)), ..present });
         }
     }
 
@@ -143,12 +135,7 @@ impl Model {
 
     /// Sets the clock to an instant, which can be an earlier one, and leaves it stopped. Call this only while no node runs.
     pub(super) fn set_time(&mut self, at: Instant) {
-        let setting = ClockSetting {
-            virtual_now: at,
-            rate: 0.0,
-            until: None,
-            ..self.clock_setting()
-        };
+        let setting = ClockSetting { virtual_now: at, rate: 0.0, until: None, ..self.clock_setting() };
         self.clock = Clock::new(setting);
         self.set_clock(setting);
     }

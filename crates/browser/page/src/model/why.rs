@@ -81,11 +81,7 @@ impl Why {
     /// Returns the instant of the next or the previous change of the value.
     pub fn change(&self, later: bool) -> Option<Instant> {
         let explanation = self.answer.explanation.as_ref()?;
-        if later {
-            explanation.next_change
-        } else {
-            explanation.previous_change
-        }
+        if later { explanation.next_change } else { explanation.previous_change }
     }
 
     fn run(&self) -> Option<RunId> {
@@ -117,9 +113,7 @@ impl Model {
                 self.ask_about_value(question);
             }
             WhyCommand::GoToChange { later } => {
-                let change = self
-                    .why()
-                    .and_then(|why| Some((why.change(later)?, why.question.clone())));
+                let change = self.why().and_then(|why| Some((why.change(later)?, why.question.clone())));
                 if let Some((at, question)) = change {
                     self.show_instant_of_answer(at);
                     self.ask_about_value(question);
@@ -171,10 +165,7 @@ impl Model {
         let why = self.open_why();
         without_instant(question.as_deref().unwrap_or_default()).clone_into(&mut why.question);
         (why.number, why.is_waiting) = (number, true);
-        let request = CardRequest::Why {
-            question,
-            sentence: sentence.clone(),
-        };
+        let request = CardRequest::Why { question, sentence: sentence.clone() };
         self.tell_what_is_seen();
         self.ask_for(Question::Card(codec::encode(&request)), move |model, card| {
             if model.why().is_some_and(|why| why.number == number) {
@@ -185,10 +176,7 @@ impl Model {
 
     fn show_answer(&mut self, sentence: Option<Sentence>, card: Result<WhyCard, String>) {
         let (rules, explanation, refusal) = match card {
-            Ok(WhyCard {
-                rules,
-                explanation: None,
-            }) if rules.is_empty() => (rules, None, NO_DECISION.to_owned()),
+            Ok(WhyCard { rules, explanation: None }) if rules.is_empty() => (rules, None, NO_DECISION.to_owned()),
             Ok(WhyCard { rules, explanation }) => (rules, explanation, String::new()),
             Err(why) => (Vec::new(), None, why),
         };
@@ -200,12 +188,7 @@ impl Model {
         self.end_visit();
         let why = self.open_why();
         why.is_waiting = false;
-        why.answer = Arc::new(WhyAnswer {
-            sentence,
-            rules,
-            explanation: explanation.map(in_story_order),
-            refusal,
-        });
+        why.answer = Arc::new(WhyAnswer { sentence, rules, explanation: explanation.map(in_story_order), refusal });
     }
 
     fn visit_cause(&mut self, position: usize) {
@@ -224,15 +207,8 @@ impl Model {
         let ends = message.flight.arrives.min(latest);
         self.show_instant_of_answer(sent + Duration(ends.since(sent).0 / 2));
         self.request(Request::View(ViewRequest::LightMessage(id, sent)));
-        let flight = Flight {
-            id,
-            to: message.to,
-            sent,
-            due: ends,
-            ends,
-            arrives: true,
-            summary: message.flight.summary,
-        };
+        let flight =
+            Flight { id, to: message.to, sent, due: ends, ends, arrives: true, summary: message.flight.summary };
         self.open_why().lit = Some((flight, message.label));
     }
 

@@ -35,11 +35,7 @@ impl Model {
 
     /// Reports whether the person only clicks around, and so may never reach the dare at the end of the tour.
     fn offers_dare_to_clicker(&self) -> bool {
-        let Guided {
-            clicks,
-            followed,
-            refusals,
-        } = self.guided;
+        let Guided { clicks, followed, refusals } = self.guided;
         clicks.saturating_sub(2 * followed) >= OWN_CLICKS_FOR_DARE
             && refusals < REFUSALS_MAX
             && self.may_ask_recorder().is_ok()
@@ -60,8 +56,7 @@ impl Model {
         } else {
             self.shown.past.as_ref().and_then(|past| past.choices.place)
         };
-        self.shown()
-            .node_at_place(chosen.or_else(|| self.shown_journal().place_at(at)))
+        self.shown().node_at_place(chosen.or_else(|| self.shown_journal().place_at(at)))
     }
 
     /// Notes where the person stands in the present, so that a replay shows them there.
@@ -122,23 +117,11 @@ impl Model {
     /// Returns what the journal says of the shown instant, with what the person has chosen there.
     pub fn viewpoint(&self) -> Viewpoint {
         // In the present, a rollback to this very instant has ended the calls already.
-        let at = if self.shows_past() {
-            self.shown_at()
-        } else {
-            self.now + Duration(1)
-        };
+        let at = if self.shows_past() { self.shown_at() } else { self.now + Duration(1) };
         let journal = self.shown_journal();
         // The learner is the client of a lesson.
-        let told = if self.shows_lesson() {
-            journal.viewpoint_of(at, |_| true)
-        } else {
-            journal.viewpoint(at)
-        };
-        Viewpoint {
-            place: Some(self.your_node()),
-            queue: self.your_queue(),
-            ..told
-        }
+        let told = if self.shows_lesson() { journal.viewpoint_of(at, |_| true) } else { journal.viewpoint(at) };
+        Viewpoint { place: Some(self.your_node()), queue: self.your_queue(), ..told }
     }
 
     /// Returns what the person's client does on their side at the shown instant.
@@ -169,9 +152,7 @@ impl Model {
         }
         let is_at_cut = next == Some(Suggestion::RepairAll) || (self.console.waits_at_cut && !self.shows_past());
         if is_at_cut && self.can_take_sides() {
-            self.live_story()
-                .suggestion_at_cut(&self.live, self.your_node())
-                .or(next)
+            self.live_story().suggestion_at_cut(&self.live, self.your_node()).or(next)
         } else {
             next
         }

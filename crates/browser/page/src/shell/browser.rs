@@ -31,10 +31,7 @@ pub(crate) fn processes() -> Option<usize> {
 
 /// Returns the highest number of a member when the page was opened, if the nodes are server processes.
 pub(crate) fn last_process() -> Option<usize> {
-    get(&window(), "processesSlots")
-        .as_f64()
-        .map(|number| number as usize)
-        .or_else(processes)
+    get(&window(), "processesSlots").as_f64().map(|number| number as usize).or_else(processes)
 }
 
 /// Returns the document.
@@ -61,9 +58,7 @@ pub(crate) fn find_all(parent: &web_sys::Element, selector: &str) -> Vec<web_sys
     let Ok(found) = parent.query_selector_all(selector) else {
         return Vec::new();
     };
-    (0..found.length())
-        .filter_map(|position| found.item(position)?.dyn_into().ok())
-        .collect()
+    (0..found.length()).filter_map(|position| found.item(position)?.dyn_into().ok()).collect()
 }
 
 /// Moves the focus to an element, after the browser has displayed recent changes.
@@ -259,9 +254,7 @@ pub(crate) fn on_rejection(promise: &JsValue, reject: &Function) {
 /// Returns the message of a thrown value.
 pub(crate) fn error_text(error: &JsValue) -> String {
     let message = get(error, "message").as_string();
-    message
-        .or_else(|| error.as_string())
-        .unwrap_or_else(|| format!("{error:?}"))
+    message.or_else(|| error.as_string()).unwrap_or_else(|| format!("{error:?}"))
 }
 
 /// Reports whether the page is part of another page, which then has the address line.
@@ -272,11 +265,7 @@ pub(crate) fn is_framed() -> bool {
 /// Opens another address. In a frame, this adds nothing to the history, which belongs to the page around it.
 pub(crate) fn go_to(address: &str) -> Result<(), JsValue> {
     let location = window().location();
-    if is_framed() {
-        location.replace(address)
-    } else {
-        location.assign(address)
-    }
+    if is_framed() { location.replace(address) } else { location.assign(address) }
 }
 
 /// Removes what follows `#` from the address, without a step in the history.

@@ -41,11 +41,7 @@ pub(crate) fn carry_out(output: Output) {
         match effect {
             Effect::StartWorker(id) => workers::start(id),
             Effect::EndWorker(id) => workers::end(id),
-            Effect::Boot {
-                boot,
-                sent_at,
-                is_recorded,
-            } => {
+            Effect::Boot { boot, sent_at, is_recorded } => {
                 let (id, number) = (boot.id, boot.boot);
                 if let Some(port) = workers::boot(boot, sent_at, is_recorded) {
                     recorder::attach(id, number, &port);

@@ -43,10 +43,7 @@ impl Episodes {
 
     /// Like [`Passage::with_cause`], and up to the end of the election that the episode causes.
     pub(crate) fn with_consequence(&self, position: usize) -> (usize, usize) {
-        (
-            Passage::with_cause(&self.all, position).0,
-            Passage::end_of_election(&self.all, position),
-        )
+        (Passage::with_cause(&self.all, position).0, Passage::end_of_election(&self.all, position))
     }
 
     /// Returns the episodes between two positions.

@@ -93,12 +93,7 @@ pub(crate) fn draw() {
     }
     tell_whether_dozing();
     if is_moving && !is_touched && model().slowed().is_some() && began_wall_ms - frames.whole_wall_ms.get() < WHOLE_MS {
-        frames
-            .painters
-            .borrow()
-            .iter()
-            .filter(|(_, is_quick)| *is_quick)
-            .for_each(|(paint, _)| paint());
+        frames.painters.borrow().iter().filter(|(_, is_quick)| *is_quick).for_each(|(paint, _)| paint());
         return browser::after_frame(move || draw_next(wall_ms() - began_wall_ms));
     }
     frames.whole_wall_ms.set(began_wall_ms);

@@ -31,9 +31,5 @@ pub(super) fn store(text: &str, earlier: &[String]) {
 pub(crate) fn linked_in_address() -> Option<String> {
     let hash = browser::window().location().hash().ok()?;
     let text = UrlSearchParams::new_with_str(hash.strip_prefix('#')?).ok()?.get(KEY)?;
-    Some(
-        text.trim_end_matches(['.', '!', '?', '>'])
-            .replace(';', "\n")
-            .replace(':', ": "),
-    )
+    Some(text.trim_end_matches(['.', '!', '?', '>']).replace(';', "\n").replace(':', ": "))
 }

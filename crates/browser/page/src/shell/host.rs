@@ -44,8 +44,7 @@ pub(crate) fn open(opening: Opening, carry_out: fn(Output)) -> Result<(), String
         deadline: Alarm::default(),
         carry_out,
     }));
-    HOST.with(|cell| cell.set(host))
-        .map_err(|_| "the page was opened twice".to_owned())
+    HOST.with(|cell| cell.set(host)).map_err(|_| "the page was opened twice".to_owned())
 }
 
 /// Adds the parts of the model that the views need. `wording` returns a sentence in the page's language.

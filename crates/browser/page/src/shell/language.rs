@@ -30,18 +30,12 @@ thread_local! {
 
 /// Returns a text in the page's language. Only texts outside of the document's body need this, such as those of a canvas.
 pub(crate) fn translated(english: &str) -> String {
-    TRANSLATE.with(|translate| {
-        translate
-            .get()
-            .map_or_else(|| english.to_owned(), |translate| translate(english))
-    })
+    TRANSLATE.with(|translate| translate.get().map_or_else(|| english.to_owned(), |translate| translate(english)))
 }
 
 /// Returns the code and the name of each language, as `index.html` lists them.
 pub(crate) fn all() -> Vec<(String, String)> {
-    let list = browser::find("html")
-        .and_then(|root| root.get_attribute("data-languages"))
-        .unwrap_or_default();
+    let list = browser::find("html").and_then(|root| root.get_attribute("data-languages")).unwrap_or_default();
     let pairs = list.split(',').filter_map(|pair| pair.split_once('='));
     pairs.map(|(code, name)| (code.to_owned(), name.to_owned())).collect()
 }
@@ -51,9 +45,7 @@ pub(crate) async fn load() -> Option<Translator> {
     let language = site_files::language();
     let wanted = address().ok().and_then(|address| address.search_params().get(KEY));
     if let Some(wanted) = wanted.filter(|wanted| !wanted.to_ascii_lowercase().starts_with(&language)) {
-        notify(format!(
-            "The page has no language “{wanted}”. The settings list its languages."
-        ));
+        notify(format!("The page has no language “{wanted}”. The settings list its languages."));
     }
     if language == ENGLISH {
         return None;
@@ -67,9 +59,7 @@ pub(crate) async fn load() -> Option<Translator> {
         return None;
     };
     let catalogue = Catalogue::parse(&file).map_err(|error| {
-        stay_english(Notice::plain(format!(
-            "The page is in English, because {path} has a mistake in {error}."
-        )))
+        stay_english(Notice::plain(format!("The page is in English, because {path} has a mistake in {error}.")))
     });
     let translator = Translator::new(catalogue.ok()?);
     let shared = translator.clone();
@@ -90,10 +80,7 @@ async fn fetch_in_time(path: &str) -> Option<String> {
     let late = Promise::new(&mut |resolve, _| {
         browser::after(PATIENCE_MS, move || drop(resolve.call0(&JsValue::NULL)));
     });
-    JsFuture::from(Promise::race(&Array::of2(&arrived, &late)))
-        .await
-        .ok()?
-        .as_string()
+    JsFuture::from(Promise::race(&Array::of2(&arrived, &late))).await.ok()?.as_string()
 }
 
 fn stay_english(notice: Notice) {

@@ -56,11 +56,7 @@ async fn download(name: &str, packing: Promise) -> String {
     let text = saved(name, bytes, packed.get(1).is_truthy());
     // A frame cannot find out whether it may download.
     match browser::is_framed() {
-        true => [
-            &text,
-            "If no file arrives, the page around this frame blocks downloads.",
-        ]
-        .join(" "),
+        true => [&text, "If no file arrives, the page around this frame blocks downloads."].join(" "),
         false => text,
     }
 }

@@ -34,28 +34,17 @@ pub(crate) fn install() {
             Ok(replies::call(ScriptCall::Submit(text)))
         }),
         ("crash", crash),
-        ("restart", |number| {
-            Ok(replies::call(ScriptCall::Restart(node(&number)?)))
-        }),
+        ("restart", |number| Ok(replies::call(ScriptCall::Restart(node(&number)?)))),
         ("addNode", |options| administer(&|| add_request(&options))),
         ("removeNode", |number| {
-            administer(&|| {
-                Ok(AdminRequest::ChangeMembers(Change::of(
-                    node(&number)?,
-                    Standing::Outside,
-                )))
-            })
+            administer(&|| Ok(AdminRequest::ChangeMembers(Change::of(node(&number)?, Standing::Outside))))
         }),
-        ("makeLeader", |number| {
-            administer(&|| Ok(AdminRequest::TransferLeadership(Some(node(&number)?))))
-        }),
+        ("makeLeader", |number| administer(&|| Ok(AdminRequest::TransferLeadership(Some(node(&number)?))))),
         ("trace", |_| Ok(ask(Question::Trace))),
         ("look", look),
         ("past", |_| Ok(past())),
         ("timings", |_| Ok(ask(Question::Timings))),
-        ("reconstruct", |number| {
-            Ok(replies::call(ScriptCall::Reconstruct(node(&number)?)))
-        }),
+        ("reconstruct", |number| Ok(replies::call(ScriptCall::Reconstruct(node(&number)?)))),
         ("why", |question| {
             let question = question.as_string();
             let question = question.ok_or("why expects a question as text, such as why(\"commit index of node 2\")")?;
@@ -65,11 +54,7 @@ pub(crate) fn install() {
     ];
     for (name, call) in calls {
         let call = move |argument| call(argument).unwrap_or_else(|why| rejected(&why));
-        put(
-            &api,
-            name,
-            Closure::<dyn Fn(JsValue) -> Promise>::new(call).into_js_value(),
-        );
+        put(&api, name, Closure::<dyn Fn(JsValue) -> Promise>::new(call).into_js_value());
     }
     put(&browser::window(), "ftqueue", api.into());
 }
@@ -90,21 +75,14 @@ fn past() -> Promise {
     future_to_promise(async {
         JsFuture::from(settled).await?;
         let model = model();
-        Ok(if model.shows_past() {
-            cluster_object(&model, model.shown())
-        } else {
-            JsValue::NULL
-        })
+        Ok(if model.shows_past() { cluster_object(&model, model.shown()) } else { JsValue::NULL })
     })
 }
 
 /// Returns the node with this number.
 fn node(number: &JsValue) -> Result<NodeId, String> {
     let members = model().members();
-    let found = members
-        .iter()
-        .copied()
-        .find(|id| number.as_f64() == Some(f64::from(id.0)));
+    let found = members.iter().copied().find(|id| number.as_f64() == Some(f64::from(id.0)));
     found.ok_or_else(|| format!("there is no such node; use a number from 1 to {}", members.len()))
 }
 
@@ -126,11 +104,7 @@ fn administer(request: &dyn Fn() -> Result<AdminRequest, String>) -> Result<Prom
 }
 
 fn add_request(options: &JsValue) -> Result<AdminRequest, String> {
-    let is_learner = if options.is_undefined() {
-        Some(false)
-    } else {
-        browser::get(options, "learner").as_bool()
-    };
+    let is_learner = if options.is_undefined() { Some(false) } else { browser::get(options, "learner").as_bool() };
     let is_learner = is_learner.ok_or("addNode expects nothing, or an object whose field learner is true or false")?;
     let goal = if is_learner { Standing::Learner } else { Standing::Voter };
     Ok(AdminRequest::ChangeMembers(Change::of(model().next_node()?, goal)))

@@ -60,11 +60,7 @@ fn number(value: u64) -> JsValue {
 /// Returns an item as a number, or as text if a JavaScript number would round it.
 fn integer(value: i128) -> JsValue {
     const SAFE_MAX: i128 = (1 << 53) - 1;
-    if value.abs() <= SAFE_MAX {
-        JsValue::from_f64(value as f64)
-    } else {
-        value.to_string().into()
-    }
+    if value.abs() <= SAFE_MAX { JsValue::from_f64(value as f64) } else { value.to_string().into() }
 }
 
 fn or_null<T>(value: Option<T>, plain: impl Fn(T) -> JsValue) -> JsValue {
@@ -83,11 +79,7 @@ pub(super) fn cluster_object(model: &Model, cluster: &Cluster) -> JsValue {
     } else {
         "opfs"
     };
-    let rate = if model.is_time_stopped() || moment.is_some() {
-        0.0
-    } else {
-        model.settings().rate
-    };
+    let rate = if model.is_time_stopped() || moment.is_some() { 0.0 } else { model.settings().rate };
     let leader = cluster.leader();
     let features = object([]);
     for feature in Feature::ALL {
@@ -138,33 +130,19 @@ fn node_object(cluster: &Cluster, node: &Node) -> JsValue {
         ("role", node.role_name().into()),
         ("up", node.is_up().into()),
         ("term", number(node.term().0)),
-        (
-            "voted_for",
-            or_null(status.and_then(|status| status.voted_for), |id| id.0.into()),
-        ),
+        ("voted_for", or_null(status.and_then(|status| status.voted_for), |id| id.0.into())),
         ("votes", list(votes.iter().map(|vote| vote.0.into()))),
-        (
-            "leader",
-            or_null(status.and_then(|status| status.leader), |id| id.0.into()),
-        ),
+        ("leader", or_null(status.and_then(|status| status.leader), |id| id.0.into())),
         ("commit_index", index(|status| status.commit_index)),
         ("last_applied", index(|status| status.last_applied)),
         ("snapshot_index", index(|status| status.snapshot_index)),
         ("last_index", index(|status| status.last_index)),
         ("durable_index", index(|status| status.durable_index)),
         ("disk_bytes", number(status.map_or(0, |status| status.disk_bytes))),
-        (
-            "configuration",
-            or_null(status, |status| configuration_object(&status.configuration)),
-        ),
+        ("configuration", or_null(status, |status| configuration_object(&status.configuration))),
         ("configuration_index", index(|status| status.configuration_index)),
         ("rejoining", node.is_rejoining().into()),
-        (
-            "stretch",
-            status
-                .map_or(1.0, |status| f64::from(status.stretch_tenths) / 10.0)
-                .into(),
-        ),
+        ("stretch", status.map_or(1.0, |status| f64::from(status.stretch_tenths) / 10.0).into()),
         ("priority", cluster.options.priority(node.id).into()),
         ("deaf", cluster.is_deaf(node.id).into()),
         ("boot", node.boot.into()),
@@ -173,21 +151,9 @@ fn node_object(cluster: &Cluster, node: &Node) -> JsValue {
         ("bad_frames", number(status.map_or(0, |status| status.bad_frames))),
         ("error", or_null(error, JsValue::from)),
         ("lacks_room", or_null(node.lacks_room.as_deref(), JsValue::from)),
-        (
-            "queues",
-            list(
-                node.queues
-                    .queues
-                    .iter()
-                    .take(node::protocol::QUEUES_SHOWN_MAX)
-                    .map(queue),
-            ),
-        ),
+        ("queues", list(node.queues.queues.iter().take(node::protocol::QUEUES_SHOWN_MAX).map(queue))),
         ("arriving", list(node.arriving.iter().map(arriving))),
-        (
-            "changed",
-            list(node.changed.iter().map(|change| change.as_str().into())),
-        ),
+        ("changed", list(node.changed.iter().map(|change| change.as_str().into()))),
     ])
 }
 

@@ -17,13 +17,7 @@ thread_local! {
 /// Starts one more Worker for the search with this number.
 pub(super) fn start(search: u32, searcher: Searcher) {
     let position = WORKERS.with_borrow(Vec::len);
-    let report = move |report| {
-        host::answer(LaterInput::Searched {
-            search,
-            position,
-            report,
-        })
-    };
+    let report = move |report| host::answer(LaterInput::Searched { search, position, report });
     let options = WorkerOptions::new();
     options.set_type(WorkerType::Module);
     options.set_name(match searcher {

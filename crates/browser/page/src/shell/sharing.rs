@@ -24,14 +24,8 @@ pub(crate) fn link() -> Option<(LinkKind, String)> {
 pub(crate) fn run_in(address: &str) -> Option<(LinkKind, String)> {
     let (_, hash) = address.split_once('#')?;
     let link = hash.trim_start_matches("%20");
-    let kinds = [
-        ("run", LinkKind::Instant),
-        ("episode", LinkKind::Episode),
-        ("what-if", LinkKind::WhatIf),
-    ];
-    let (kind, rest) = kinds
-        .iter()
-        .find_map(|(key, kind)| Some((*kind, link.strip_prefix(key)?)))?;
+    let kinds = [("run", LinkKind::Instant), ("episode", LinkKind::Episode), ("what-if", LinkKind::WhatIf)];
+    let (kind, rest) = kinds.iter().find_map(|(key, kind)| Some((*kind, link.strip_prefix(key)?)))?;
     Some((kind, rest.strip_prefix("=").or(rest.strip_prefix("%3D"))?.to_owned()))
 }
 

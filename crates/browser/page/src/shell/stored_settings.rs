@@ -21,10 +21,7 @@ thread_local! {
 /// `is_cluster_handled` says that the address names a cluster, and that the page has already opened or refused it.
 pub(crate) fn load(key: &str, is_cluster_handled: bool) -> (Settings, Option<String>) {
     let stored = Store::Local.get(key);
-    let default = Settings {
-        are_processes: browser::processes().is_some(),
-        ..Settings::default()
-    };
+    let default = Settings { are_processes: browser::processes().is_some(), ..Settings::default() };
     let (settings, _) = default.with(&fields(&stored.unwrap_or_default()), number);
     let (settings, _) = settings.corrected();
     KNOWN.set(settings.fields());
@@ -35,9 +32,7 @@ pub(crate) fn load(key: &str, is_cluster_handled: bool) -> (Settings, Option<Str
         refused.push("cluster: this browser has no such cluster, so the page shows your own. Only clusters that were started from another person's run can be named (beside-…).".to_owned());
     }
     let fragment = browser::window().location().hash().unwrap_or_default();
-    let after_hash = fragment
-        .split(['#', '?', '&'])
-        .filter_map(|field| field.split_once('='));
+    let after_hash = fragment.split(['#', '?', '&']).filter_map(|field| field.split_once('='));
     if let Some(name) = after_hash.map(|(name, _)| name).find(|name| is_setting(name)) {
         refused.push(format!("{name}: settings belong after the ? and before the #."));
     }
@@ -65,9 +60,7 @@ fn store_changes(before: &str, now: &str, key: &str) {
 
 /// Reports whether the address contains this field with this value.
 pub(crate) fn address_says(name: &str, value: &str) -> bool {
-    address_fields()
-        .iter()
-        .any(|(known, text)| known == name && text == value)
+    address_fields().iter().any(|(known, text)| known == name && text == value)
 }
 
 /// Reports whether the address contains this field.

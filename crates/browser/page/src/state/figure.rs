@@ -44,20 +44,9 @@ impl Colour {
 #[expect(missing_docs, reason = "the comment of each variant explains its fields")]
 pub enum Shape {
     /// A box with round corners. Its area is its left, its top, its width and its height.
-    Box {
-        area: [f64; 4],
-        radius: f64,
-        fill: Colour,
-        edge: Colour,
-    },
+    Box { area: [f64; 4], radius: f64, fill: Colour, edge: Colour },
     /// A line of text whose middle is at the height of `at`. A mark is bold and centred there, and any other text begins there.
-    Text {
-        at: (f64, f64),
-        size: f64,
-        colour: Colour,
-        is_mark: bool,
-        text: String,
-    },
+    Text { at: (f64, f64), size: f64, colour: Colour, is_mark: bool, text: String },
 }
 
 /// A drawing.
@@ -74,80 +63,38 @@ impl Figure {
     pub fn add_box(&mut self, area: [f64; 4], radius: f64, edge: Colour, is_filled: bool) {
         let fill = if is_filled { edge } else { Colour::Panel };
         let radius = radius.min(area[2] / 2.0).min(area[3] / 2.0).max(0.0);
-        self.shapes.push(Shape::Box {
-            area,
-            radius,
-            fill,
-            edge,
-        });
+        self.shapes.push(Shape::Box { area, radius, fill, edge });
     }
 
     /// Adds a circle.
     pub fn add_circle(&mut self, (x, y): (f64, f64), radius: f64, colour: Colour, is_filled: bool) {
-        self.add_box(
-            [x - radius, y - radius, 2.0 * radius, 2.0 * radius],
-            radius,
-            colour,
-            is_filled,
-        );
+        self.add_box([x - radius, y - radius, 2.0 * radius, 2.0 * radius], radius, colour, is_filled);
     }
 
     /// Adds a bold text around a place.
     pub fn add_mark(&mut self, at: (f64, f64), size: f64, colour: Colour, text: String) {
-        self.shapes.push(Shape::Text {
-            at,
-            size,
-            colour,
-            is_mark: true,
-            text,
-        });
+        self.shapes.push(Shape::Text { at, size, colour, is_mark: true, text });
     }
 
     /// Adds a text that begins at a place.
     pub fn add_text(&mut self, at: (f64, f64), size: f64, colour: Colour, text: String) {
-        self.shapes.push(Shape::Text {
-            at,
-            size,
-            colour,
-            is_mark: false,
-            text,
-        });
+        self.shapes.push(Shape::Text { at, size, colour, is_mark: false, text });
     }
 
     /// Returns it as an SVG file, on white.
     pub fn svg(&self) -> String {
         let element = |shape: &Shape| match shape {
-            Shape::Box {
-                area,
-                radius,
-                fill,
-                edge,
-            } => {
+            Shape::Box { area, radius, fill, edge } => {
                 let ([x, y, width, height], radius) = (area.map(whole), whole(*radius));
                 let (fill, edge) = (fill.on_white(), edge.on_white());
                 format!(
                     r#"<rect x="{x}" y="{y}" width="{width}" height="{height}" rx="{radius}" fill="{fill}" stroke="{edge}"/>"#
                 )
             }
-            Shape::Text {
-                at,
-                size,
-                colour,
-                is_mark,
-                text,
-            } => {
+            Shape::Text { at, size, colour, is_mark, text } => {
                 // Programs for slides ignore `dominant-baseline`.
-                let (x, y, size, fill) = (
-                    whole(at.0),
-                    whole(baseline(at.1, *size)),
-                    whole(*size),
-                    colour.on_white(),
-                );
-                let style = if *is_mark {
-                    r#" font-weight="bold" text-anchor="middle""#
-                } else {
-                    ""
-                };
+                let (x, y, size, fill) = (whole(at.0), whole(baseline(at.1, *size)), whole(*size), colour.on_white());
+                let style = if *is_mark { r#" font-weight="bold" text-anchor="middle""# } else { "" };
                 let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
                 format!(r#"<text x="{x}" y="{y}" font-size="{size}" fill="{fill}"{style}>{text}</text>"#)
             }

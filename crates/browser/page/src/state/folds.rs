@@ -83,14 +83,7 @@ mod tests {
         }
         assert_eq!(
             seen,
-            [
-                "logs",
-                "queue logs",
-                "queue logs timeline tools",
-                "queue timeline tools",
-                "timeline tools",
-                ""
-            ]
+            ["logs", "queue logs", "queue logs timeline tools", "queue timeline tools", "timeline tools", ""]
         );
     }
 }

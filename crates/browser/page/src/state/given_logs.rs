@@ -25,17 +25,12 @@ impl LogEdit {
         let mut nodes = given.nodes.clone();
         match self {
             LogEdit::Append(row) => {
-                let log = &mut nodes
-                    .get_mut(row)
-                    .filter(|node| node.log.len() < GIVEN_ENTRIES_MAX)?
-                    .log;
+                let log = &mut nodes.get_mut(row).filter(|node| node.log.len() < GIVEN_ENTRIES_MAX)?.log;
                 log.push(log.last().copied().unwrap_or(1));
             }
             LogEdit::ChangeTerm(LogCell { row, index }, by) => {
                 let term = nodes.get_mut(row)?.log.get_mut(index.checked_sub(1)?)?;
-                *term = term
-                    .checked_add_signed(by)
-                    .filter(|term| (1..=GIVEN_TERM_MAX).contains(term))?;
+                *term = term.checked_add_signed(by).filter(|term| (1..=GIVEN_TERM_MAX).contains(term))?;
             }
             LogEdit::Cut(LogCell { row, index }) => {
                 let node = nodes.get_mut(row)?;
@@ -44,18 +39,13 @@ impl LogEdit {
             }
             LogEdit::ToggleDown(row) => nodes.get_mut(row)?.is_down ^= true,
             LogEdit::AddNode => {
-                let named = |number| GivenNode {
-                    name: format!("S{number}"),
-                    ..GivenNode::default()
-                };
+                let named = |number| GivenNode { name: format!("S{number}"), ..GivenNode::default() };
                 let is_free = |new: &GivenNode| nodes.iter().all(|node| node.short_name() != new.short_name());
                 nodes.push((nodes.len() + 1..).map(named).find(is_free)?);
             }
             LogEdit::RemoveNode => drop(nodes.pop()),
         }
-        (1..=GIVEN_NODES_MAX)
-            .contains(&nodes.len())
-            .then_some(GivenLogs { nodes })
+        (1..=GIVEN_NODES_MAX).contains(&nodes.len()).then_some(GivenLogs { nodes })
     }
 }
 
@@ -67,9 +57,7 @@ mod tests {
     #[test]
     fn clicks_build_logs_within_the_limits() {
         let after = |edits: &[LogEdit]| {
-            let given = edits
-                .iter()
-                .try_fold(GivenLogs::default(), |given, edit| edit.applied_to(&given));
+            let given = edits.iter().try_fold(GivenLogs::default(), |given, edit| edit.applied_to(&given));
             given.map(|given| given.to_string())
         };
         let entry = |index| LogCell { row: 0, index };

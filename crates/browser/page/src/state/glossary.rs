@@ -57,18 +57,13 @@ impl Glossary {
                 };
                 words.push((number, word));
             } else if !line.is_empty() && !line.starts_with('#') {
-                let (_, word) = words
-                    .last_mut()
-                    .filter(|(_, word)| word.section == section)
-                    .ok_or(number)?;
+                let (_, word) = words.last_mut().filter(|(_, word)| word.section == section).ok_or(number)?;
                 word.add_line(line);
             }
         }
         match words.iter().find(|(_, word)| word.meaning.is_empty()) {
             Some((number, _)) => Err(*number),
-            None => Ok(Glossary {
-                words: words.into_iter().map(|(_, word)| word).collect(),
-            }),
+            None => Ok(Glossary { words: words.into_iter().map(|(_, word)| word).collect() }),
         }
     }
 
@@ -81,9 +76,7 @@ impl Glossary {
     pub fn named(&self, name: &str) -> Option<&Word> {
         let name = name.trim().to_lowercase();
         let with = |fits: &dyn Fn(String) -> bool| {
-            self.words
-                .iter()
-                .find(|word| word.names().any(|own| fits(own.to_lowercase())))
+            self.words.iter().find(|word| word.names().any(|own| fits(own.to_lowercase())))
         };
         with(&|own| own == name).or_else(|| with(&|own| name.len() >= 4 && own.starts_with(&name)))
     }
@@ -97,10 +90,7 @@ impl Glossary {
         let names_timeline = self.word("timeline").is_some_and(|word| is_named(&word));
         let is_mark =
             |word: &Word| names_timeline && TIMELINE.iter().any(|(_, keys)| keys.contains(&word.key.as_str()));
-        let mention = self
-            .words
-            .iter()
-            .filter(|word| !is_named(word) && (has(&word.meaning) || is_mark(word)));
+        let mention = self.words.iter().filter(|word| !is_named(word) && (has(&word.meaning) || is_mark(word)));
         self.words.iter().filter(is_named).chain(mention).collect()
     }
 
@@ -112,10 +102,7 @@ impl Glossary {
             if start < end || text[..start].ends_with(is_letter) {
                 continue;
             }
-            let fitting = self
-                .words
-                .iter()
-                .filter_map(|word| Some((word.length_in(&text[start..])?, word)));
+            let fitting = self.words.iter().filter_map(|word| Some((word.length_in(&text[start..])?, word)));
             if let Some((length, word)) = fitting.max_by_key(|(length, _)| *length) {
                 end = start + length;
                 found.push((start..end, word));

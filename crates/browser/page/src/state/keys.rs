@@ -99,11 +99,7 @@ pub fn action(press: Press<'_>) -> Option<Action> {
     }
     let action = of_name(press).or_else(|| of_character(press))?;
     let only_moves = matches!(action, Action::Timeline(_) | Action::Neighbour(..));
-    Some(if press.repeat && !only_moves {
-        Action::Done
-    } else {
-        action
-    })
+    Some(if press.repeat && !only_moves { Action::Done } else { action })
 }
 
 /// Returns the action of a named key or of the space bar. These keys always work.
@@ -150,11 +146,7 @@ fn of_character(press: Press<'_>) -> Option<Action> {
         (_, 'o') => Some(Action::Settings),
         (_, 't') => Some(Action::Theme),
         (_, letter @ ('a' | 'd' | 'w' | 's' | 'f' | 'e' | 'c' | 'x' | 'm' | 'v' | 'n' | ',' | '.')) => {
-            let letter = if press.shift {
-                letter.to_ascii_uppercase()
-            } else {
-                letter
-            };
+            let letter = if press.shift { letter.to_ascii_uppercase() } else { letter };
             Some(Action::Timeline(letter.to_string()))
         }
         _ => None,
@@ -190,24 +182,12 @@ mod tests {
     }
 
     const NODE: Focus = Focus::Node(NodeId(3));
-    const ALL: [Focus; 6] = [
-        Focus::Text,
-        NODE,
-        Focus::Cluster,
-        Focus::Slider,
-        Focus::Timeline,
-        Focus::Elsewhere,
-    ];
+    const ALL: [Focus; 6] = [Focus::Text, NODE, Focus::Cluster, Focus::Slider, Focus::Timeline, Focus::Elsewhere];
 
     #[test]
     fn what_a_key_types_counts_and_not_where_it_is() {
         // A French keyboard types digits with Shift, and - " ' without it. A German one types / with Shift and 7.
-        let shifted = |key| {
-            action(Press {
-                shift: true,
-                ..plain(key)
-            })
-        };
+        let shifted = |key| action(Press { shift: true, ..plain(key) });
         assert_eq!(shifted("6"), Some(Action::Toggle(NodeId(6))));
         assert_eq!(action(plain("-")), Some(Action::Slower));
         assert_eq!(action(plain("\"")), None);
@@ -226,11 +206,7 @@ mod tests {
 
     #[test]
     fn the_space_bar_pauses_the_story_from_anywhere_but_a_control() {
-        let space = Press {
-            focus: Focus::Elsewhere,
-            shows_story: true,
-            ..plain(" ")
-        };
+        let space = Press { focus: Focus::Elsewhere, shows_story: true, ..plain(" ") };
         assert_eq!(action(space), Some(Action::Time));
         let (on_control, focus) = (true, Focus::Text);
         assert_eq!(action(Press { on_control, ..space }), None);
@@ -246,10 +222,7 @@ mod tests {
         assert_eq!(on(NODE, "P"), Some(Action::Pause(NodeId(3))));
         for key in ["e", "E"] {
             assert_eq!(action(plain(key)), timeline("e"));
-            let shifted = Press {
-                shift: true,
-                ..plain(key)
-            };
+            let shifted = Press { shift: true, ..plain(key) };
             assert_eq!(action(shifted), timeline("E"), "Caps Lock turns Shift round");
         }
     }
@@ -272,11 +245,7 @@ mod tests {
     fn elsewhere_single_keys_do_nothing() {
         for key in "abcdefghijklmnopqrstuvwxyz0123456789+-=,. ".chars().map(String::from) {
             // Values stand in every panel, and a question changes nothing.
-            assert_eq!(
-                on(Focus::Elsewhere, &key),
-                (key == "y").then_some(Action::Why),
-                "{key:?}"
-            );
+            assert_eq!(on(Focus::Elsewhere, &key), (key == "y").then_some(Action::Why), "{key:?}");
             assert_eq!(on(Focus::Text, &key), None, "{key:?}");
         }
         assert_eq!(on(Focus::Elsewhere, "?"), Some(Action::Help));
@@ -290,21 +259,11 @@ mod tests {
         for focus in ALL {
             for byte in b'!'..=b'~' {
                 let key = char::from(byte).to_string();
-                let off = Press {
-                    focus,
-                    single: false,
-                    ..plain(&key)
-                };
+                let off = Press { focus, single: false, ..plain(&key) };
                 assert_eq!(action(off), None, "{key} on {focus:?}");
             }
         }
-        let off = |focus, key| {
-            action(Press {
-                focus,
-                single: false,
-                ..plain(key)
-            })
-        };
+        let off = |focus, key| action(Press { focus, single: false, ..plain(key) });
         assert_eq!(off(Focus::Slider, "ArrowLeft"), timeline("ArrowLeft"));
         assert_eq!(off(NODE, "ArrowLeft"), Some(Action::Neighbour(Some(NodeId(3)), -1)));
         assert_eq!(off(Focus::Cluster, " "), Some(Action::Time));
@@ -315,35 +274,15 @@ mod tests {
         for focus in ALL {
             for key in ["Enter", "Escape", " ", "1", "e", "?", "ArrowLeft"] {
                 let press = Press { focus, ..plain(key) };
-                assert_eq!(
-                    action(Press {
-                        composing: true,
-                        ..press
-                    }),
-                    None,
-                    "{key:?}"
-                );
-                assert_eq!(
-                    action(Press {
-                        modified: true,
-                        ..press
-                    }),
-                    None,
-                    "{key:?}"
-                );
+                assert_eq!(action(Press { composing: true, ..press }), None, "{key:?}");
+                assert_eq!(action(Press { modified: true, ..press }), None, "{key:?}");
             }
         }
     }
 
     #[test]
     fn a_key_that_is_held_acts_once_and_moves_on() {
-        let held = |focus, key| {
-            action(Press {
-                focus,
-                repeat: true,
-                ..plain(key)
-            })
-        };
+        let held = |focus, key| action(Press { focus, repeat: true, ..plain(key) });
         for key in ["1", "0", " ", "+", "-", "g", "l", "o", "t", "?", "/"] {
             assert_eq!(held(Focus::Cluster, key), Some(Action::Done), "{key:?}");
         }
@@ -356,21 +295,13 @@ mod tests {
         assert_eq!(held(NODE, "ArrowDown"), Some(Action::Neighbour(Some(NodeId(3)), 1)));
         // A held slash has moved the focus to the command line and must not be typed there. Other held keys type as
         // usual.
-        let slash = Press {
-            focus: Focus::Text,
-            repeat: true,
-            ..plain("/")
-        };
+        let slash = Press { focus: Focus::Text, repeat: true, ..plain("/") };
         assert_eq!(action(slash), None);
         let was_done = true;
         assert_eq!(action(Press { was_done, ..slash }), Some(Action::Done));
         // A node is a button: if Enter repeated, it would crash, start and crash again.
         for focus in [NODE, Focus::Cluster, Focus::Elsewhere] {
-            let enter = Press {
-                focus,
-                on_control: true,
-                ..plain("Enter")
-            };
+            let enter = Press { focus, on_control: true, ..plain("Enter") };
             assert_eq!(action(enter), None, "the browser presses it");
             assert_eq!(action(Press { repeat: true, ..enter }), Some(Action::Done));
         }
@@ -378,13 +309,7 @@ mod tests {
 
     #[test]
     fn the_space_bar_presses_what_can_be_pressed() {
-        let space = |focus, on_control| {
-            action(Press {
-                focus,
-                on_control,
-                ..plain(" ")
-            })
-        };
+        let space = |focus, on_control| action(Press { focus, on_control, ..plain(" ") });
         assert_eq!(space(NODE, true), None);
         assert_eq!(space(Focus::Timeline, true), None);
         assert_eq!(space(Focus::Timeline, false), Some(Action::Time));

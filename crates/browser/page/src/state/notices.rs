@@ -17,19 +17,12 @@ pub struct Notice {
 impl Notice {
     /// Returns a notice that is always shown, and has no button but the one that dismisses it.
     pub fn plain(text: String) -> Notice {
-        Notice {
-            text,
-            is_of_live: false,
-            offers_reload: false,
-        }
+        Notice { text, is_of_live: false, offers_reload: false }
     }
 
     /// Returns a notice with the button *Reload*.
     pub fn with_reload(text: String) -> Notice {
-        Notice {
-            offers_reload: true,
-            ..Notice::plain(text)
-        }
+        Notice { offers_reload: true, ..Notice::plain(text) }
     }
 
     /// Appends it to a list, unless the list has it.

@@ -15,9 +15,6 @@ mod tests {
     #[test]
     fn only_three_digits_after_a_short_number_are_ambiguous() {
         assert_eq!(["1.000", "60.000", "2.500"].map(may_group_thousands), [true; 3]);
-        assert_eq!(
-            ["2.5", "0.125", "1000", "1000.125", "1.1250"].map(may_group_thousands),
-            [false; 5]
-        );
+        assert_eq!(["2.5", "0.125", "1000", "1000.125", "1.1250"].map(may_group_thousands), [false; 5]);
     }
 }

@@ -117,17 +117,9 @@ impl Panel {
         });
         // The recorder may have listed only some of many messages. If it listed all, further ones were sent since.
         for flight in flights.arriving(now).filter(|_| listed.more == 0) {
-            if listed
-                .messages
-                .iter()
-                .all(|(_, arriving)| arriving.message != flight.id)
-            {
-                let arriving = Arriving {
-                    message: flight.id,
-                    sent: flight.sent,
-                    arrives: flight.ends,
-                    summary: flight.summary,
-                };
+            if listed.messages.iter().all(|(_, arriving)| arriving.message != flight.id) {
+                let arriving =
+                    Arriving { message: flight.id, sent: flight.sent, arrives: flight.ends, summary: flight.summary };
                 listed.messages.push((flight.to, arriving));
                 is_changed = true;
             }
@@ -144,11 +136,8 @@ impl Panel {
 /// Returns the label of the button that shows a run. The live run stays recognizable when a person names it.
 pub fn label(run: &RunSummary) -> String {
     const LIVE_NAME: &str = "Live";
-    let name = if run.id == LIVE && run.name != LIVE_NAME {
-        format!("{LIVE_NAME}: {}", run.name)
-    } else {
-        run.name.clone()
-    };
+    let name =
+        if run.id == LIVE && run.name != LIVE_NAME { format!("{LIVE_NAME}: {}", run.name) } else { run.name.clone() };
     match run.branched_from {
         Some(_) => format!("↳ {name} "),
         None => name,

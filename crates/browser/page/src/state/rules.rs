@@ -90,10 +90,7 @@ mod tests {
     #[test]
     fn a_search_needs_all_its_words_however_they_are_spelled() {
         let finds = |search| is_found(search, &["pre-vote", "A node starts a new term"]);
-        assert_eq!(
-            ["", "PreVote", "pre vote", "pre_vote", "term node"].map(finds),
-            [true; 5]
-        );
+        assert_eq!(["", "PreVote", "pre vote", "pre_vote", "term node"].map(finds), [true; 5]);
         assert_eq!(["flush", "vote flush"].map(finds), [false; 2]);
     }
 
@@ -120,23 +117,17 @@ mod tests {
         for Described { rule, .. } in parse(ENGLISH) {
             // A dare switches its rule off after it has prepared its position.
             let is_off = |text: &str| {
-                let key = if text.contains("\nmoves:") {
-                    "do: switch off the rule"
-                } else {
-                    "without:"
-                };
-                text.lines()
-                    .any(|line| line.starts_with(key) && line.contains(rule.name()))
+                let key = if text.contains("\nmoves:") { "do: switch off the rule" } else { "without:" };
+                text.lines().any(|line| line.starts_with(key) && line.contains(rule.name()))
             };
             let mut files = std::fs::read_dir(folder)
                 .unwrap()
                 .map(|file| file.unwrap().path())
                 .filter(|path| is_off(&std::fs::read_to_string(path).unwrap()));
             match lesson_without(rule) {
-                Some(name) => assert!(
-                    files.any(|path| path.to_string_lossy().ends_with(&format!("-{name}.txt"))),
-                    "{name}"
-                ),
+                Some(name) => {
+                    assert!(files.any(|path| path.to_string_lossy().ends_with(&format!("-{name}.txt"))), "{name}")
+                }
                 None => assert_eq!(files.next(), None),
             }
         }

@@ -57,16 +57,8 @@ struct Choice {
 }
 
 const CHOICES: [Choice; 2] = [
-    Choice {
-        name: "start",
-        words: ["all", "none"],
-        write: |settings, on| settings.start_all = on,
-    },
-    Choice {
-        name: "keys",
-        words: ["on", "off"],
-        write: |settings, on| settings.single_keys = on,
-    },
+    Choice { name: "start", words: ["all", "none"], write: |settings, on| settings.start_all = on },
+    Choice { name: "keys", words: ["on", "off"], write: |settings, on| settings.single_keys = on },
 ];
 
 /// Other names that an address may contain, with their possible values; none means any value. Other parts of the page
@@ -132,9 +124,7 @@ impl Settings {
             if let Some(nearest) = value.and_then(|value| range.nearest(value)) {
                 (known.write)(self, nearest);
             }
-            return checked
-                .map(|_| ())
-                .map_err(|why| format!("{why}; {} is used", decimal((known.read)(self))));
+            return checked.map(|_| ()).map_err(|why| format!("{why}; {} is used", decimal((known.read)(self))));
         }
         if let Some(choice) = CHOICES.iter().find(|choice| choice.name == name) {
             let [on, off] = choice.words;
@@ -192,11 +182,7 @@ impl Settings {
         // In the paper, the longest timeout is twice the shortest. If someone raises only the shortest, the longest
         // follows.
         let max = if given_max > min { given_max } else { 2 * min };
-        let most = if self.are_processes {
-            TIMEOUT_MAX.0 / 1_000
-        } else {
-            ELECTION_MAX_MS
-        };
+        let most = if self.are_processes { TIMEOUT_MAX.0 / 1_000 } else { ELECTION_MAX_MS };
         corrected.election_ms = (min, max.min(most));
         if corrected.heartbeat_ms >= min {
             corrected.heartbeat_ms = (min / 3).max(1);
@@ -235,10 +221,7 @@ impl Settings {
                 delay_ms: (self.delay_ms as u64, (self.delay_ms + self.jitter_ms).ceil() as u64),
                 loss_percent: self.loss_percent.ceil() as u64,
             },
-            Setting::Timers {
-                timeout_ms: self.election_ms,
-                heartbeat_ms: self.heartbeat_ms,
-            },
+            Setting::Timers { timeout_ms: self.election_ms, heartbeat_ms: self.heartbeat_ms },
         ]
     }
 

@@ -69,11 +69,7 @@ pub fn in_story_order(mut explanation: Explanation) -> Explanation {
 
 /// Returns the question about a place in a node's log: whether its entry is committed, or why it has none.
 pub fn of_entry(node: &Node, index: LogIndex) -> String {
-    let value = if index <= node.last_index() {
-        "committed entry"
-    } else {
-        "entry"
-    };
+    let value = if index <= node.last_index() { "committed entry" } else { "entry" };
     of_node(&format!("{value} {index}"), Some(node.id))
 }
 

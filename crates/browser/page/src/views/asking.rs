@@ -96,16 +96,18 @@ pub(super) fn ask_in_picture(selector: &'static str, pick: impl Fn(&DomRect, f64
 #[component]
 pub(super) fn WhyButton() -> impl IntoView {
     let is_early = flag(|model| model.is_untouched());
-    let toggle = act(|| {
-        if untrack(|| with_why(Why::follows)) {
-            close_why()
-        } else {
-            ask_about_sentence()
-        }
-    });
+    let toggle = act(|| if untrack(|| with_why(Why::follows)) { close_why() } else { ask_about_sentence() });
     view! {
-        <button class="why-button" data-do="why" title="Show the rule and the code behind this (Y)" hidden=is_early
-            aria-pressed=text(move |_| pressed(with_why(Why::follows))) on:click=toggle>"Why?"</button>
+        <button
+            class="why-button"
+            data-do="why"
+            title="Show the rule and the code behind this (Y)"
+            hidden=is_early
+            aria-pressed=text(move |_| pressed(with_why(Why::follows)))
+            on:click=toggle
+        >
+            "Why?"
+        </button>
     }
 }
 
@@ -148,7 +150,12 @@ pub(super) fn open_card(selection: Selection) {
 /// Returns the button by which a sentence leads to its message.
 pub(super) fn message_button(flight: Flight) -> AnyView {
     let name = SentMessage::from(&flight).name();
-    view! { <button class="message-button" title="Look inside this message" on:click=act(move || visit_message(&flight))>{name}</button> }.into_any()
+    view! {
+        <button class="message-button" title="Look inside this message" on:click=act(move || visit_message(&flight))>
+            {name}
+        </button>
+    }
+    .into_any()
 }
 
 /// Shows a message on its way, and opens its card.
@@ -165,10 +172,7 @@ fn prepare_for_card() {
     if let Some(side) = browser::find(".queue-lists > [open]").and(browser::find(".side")) {
         browser::after(0, move || side.set_scroll_top(side.scroll_height()));
     }
-    if let Some(element) = browser::document()
-        .active_element()
-        .filter(|element| !is_in(element, ".inside"))
-    {
+    if let Some(element) = browser::document().active_element().filter(|element| !is_in(element, ".inside")) {
         OPENER.set(Some(element));
     }
 }
@@ -181,11 +185,7 @@ pub(super) fn return_focus() {
             return browser::focus(".cluster");
         }
         // The ⋯ of a node is visible only while its node has the focus.
-        let node = opener
-            .closest(".seat")
-            .ok()
-            .flatten()
-            .and_then(|seat| seat.first_element_child());
+        let node = opener.closest(".seat").ok().flatten().and_then(|seat| seat.first_element_child());
         for element in node.into_iter().chain([opener]) {
             let _ = element.unchecked_into::<web_sys::HtmlElement>().focus();
         }
@@ -197,12 +197,8 @@ pub(super) fn start() {
     let window = browser::window();
     browser::on_before(&window, "pointerdown", pointer_down);
     browser::on_before(&window, "pointermove", |event: PointerEvent| {
-        let has_moved = |press: &Press| {
-            (event.client_x() - press.at.0)
-                .abs()
-                .max((event.client_y() - press.at.1).abs())
-                > STILL_PX
-        };
+        let has_moved =
+            |press: &Press| (event.client_x() - press.at.0).abs().max((event.client_y() - press.at.1).abs()) > STILL_PX;
         if PRESS.with_borrow(|press| press.as_ref().is_some_and(has_moved)) {
             HAS_MOVED.set(true);
             end_press();

@@ -93,10 +93,7 @@ fn has_run(report: &LogsReport) -> bool {
 
 /// Opens the dialog.
 pub(super) fn open() {
-    send(LogsCommand::Begin {
-        text: stored().unwrap_or_else(|| EXAMPLES[1].1.to_owned()),
-        earlier: stored_earlier(),
-    });
+    send(LogsCommand::Begin { text: stored().unwrap_or_else(|| EXAMPLES[1].1.to_owned()), earlier: stored_earlier() });
     dialog::open(DIALOG);
 }
 
@@ -180,39 +177,82 @@ pub(super) fn GivenLogsDialog() -> impl IntoView {
     view! {
         <dialog id=DIALOG aria-labelledby="logs-title" on:close=closed>
             <div class="setup-head">
-                <h2 id="logs-title" tabindex="-1" autofocus>"Set up logs"</h2>
-                <div class="group" role="group" aria-label="Logs from the paper">{examples.collect_view()}</div>
-                <button data-do="undo-logs" disabled=|| with_setup(|it| it.earlier.is_empty()) on:click=act(|| change(LogsCommand::Undo))>"Undo"</button>
+                <h2 id="logs-title" tabindex="-1" autofocus>
+                    "Set up logs"
+                </h2>
+                <div class="group" role="group" aria-label="Logs from the paper">
+                    {examples.collect_view()}
+                </div>
+                <button
+                    data-do="undo-logs"
+                    disabled=|| with_setup(|it| it.earlier.is_empty())
+                    on:click=act(|| change(LogsCommand::Undo))
+                >
+                    "Undo"
+                </button>
             </div>
             <div class="setup-body">
                 <div class="setup-text">
                     <label for="logs-text">"One line for each node, with the term of each entry"</label>
-                    <textarea id="logs-text" rows="9" wrap="off" spellcheck="false" autocapitalize="off" aria-describedby="logs-refusal"
-                        aria-invalid=|| is_outdated().to_string() prop:value=|| with_setup(|it| it.text.clone()) on:input=typed></textarea>
-                    <p id="logs-refusal" class="refused" role="status">{|| with_setup(|it| it.refusal.clone())}</p>
-                    <p class="hint"><span>"After a log, you can add:"</span>" "<code>"term 5 vote 2 commit 3 crashed"</code></p>
+                    <textarea
+                        id="logs-text"
+                        rows="9"
+                        wrap="off"
+                        spellcheck="false"
+                        autocapitalize="off"
+                        aria-describedby="logs-refusal"
+                        aria-invalid=|| is_outdated().to_string()
+                        prop:value=|| with_setup(|it| it.text.clone())
+                        on:input=typed
+                    ></textarea>
+                    <p id="logs-refusal" class="refused" role="status">
+                        {|| with_setup(|it| it.refusal.clone())}
+                    </p>
+                    <p class="hint">
+                        <span>"After a log, you can add:"</span>
+                        " "
+                        <code>"term 5 vote 2 commit 3 crashed"</code>
+                    </p>
                     {notes}
                 </div>
-                <p class="hint" hidden=|| answered(|_| true) || is_outdated()>"The answers are on their way…"</p>
+                <p class="hint" hidden=|| answered(|_| true) || is_outdated()>
+                    "The answers are on their way…"
+                </p>
                 <div class="setup-answers" hidden=unless(|_| true) inert=is_outdated>
                     <section class="setup-verdict">
                         <div role="status">
-                            <h3 class=report_text(move |it| verdict(it).0.to_owned())>{report_text(move |it| verdict(it).1.to_owned())}</h3>
+                            <h3 class=report_text(move |it| {
+                                verdict(it).0.to_owned()
+                            })>{report_text(move |it| verdict(it).1.to_owned())}</h3>
                             <p>{report_text(|report| report.why.clone())}</p>
                         </div>
-                        <button data-do="logs-history" hidden=unless(has_run) on:click=act(|| run(LogsRun::History))>"Show this run"</button>
+                        <button data-do="logs-history" hidden=unless(has_run) on:click=act(|| run(LogsRun::History))>
+                            "Show this run"
+                        </button>
                     </section>
                     {entries::section()}
                     {votes::section()}
                 </div>
             </div>
             <div class="dialog-buttons">
-                <input readonly aria-label="Link to these logs" prop:value=|| link().filter(|_| !is_outdated()).unwrap_or_default().address />
-                <button disabled=unless(|_| !is_outdated()) on:click=act(copy_link)>"Copy link"</button>
-                <button data-do="save-logs" disabled=unless(|_| !is_outdated()) on:click=act(save_page)>"Save as a page"</button>
-                <span role="status" class:silent=|| outcome().read().is_empty()>{|| outcome().get()}</span>
+                <input
+                    readonly
+                    aria-label="Link to these logs"
+                    prop:value=|| link().filter(|_| !is_outdated()).unwrap_or_default().address
+                />
+                <button disabled=unless(|_| !is_outdated()) on:click=act(copy_link)>
+                    "Copy link"
+                </button>
+                <button data-do="save-logs" disabled=unless(|_| !is_outdated()) on:click=act(save_page)>
+                    "Save as a page"
+                </button>
+                <span role="status" class:silent=|| outcome().read().is_empty()>
+                    {|| outcome().get()}
+                </span>
                 <button on:click=act(|| dialog::close(DIALOG))>"Close"</button>
-                <button data-do="run-logs" disabled=unless(can_run) on:click=act(|| run(LogsRun::Start(None)))>"Run it"</button>
+                <button data-do="run-logs" disabled=unless(can_run) on:click=act(|| run(LogsRun::Start(None)))>
+                    "Run it"
+                </button>
             </div>
         </dialog>
     }

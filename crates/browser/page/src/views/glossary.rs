@@ -57,17 +57,15 @@ pub(crate) fn explained_if(text: &str, is_marked: Choice) -> AnyView {
     let pieces = move || {
         let mut tab_stop = Some("0");
         let piece = |(piece, key): (&str, Option<&str>)| match key.filter(|key| is_marked(key)) {
-            Some(key) => {
-                view! { <span class="word" data-word=key.to_owned() tabindex=tab_stop.take()>{piece.to_owned()}</span> }
-                    .into_any()
+            Some(key) => view! {
+                <span class="word" data-word=key.to_owned() tabindex=tab_stop.take()>
+                    {piece.to_owned()}
+                </span>
             }
+            .into_any(),
             None => piece.to_owned().into_any(),
         };
-        glossary()
-            .pieces(&text)
-            .into_iter()
-            .map(piece)
-            .collect::<Vec<AnyView>>()
+        glossary().pieces(&text).into_iter().map(piece).collect::<Vec<AnyView>>()
     };
     view! { <span data-own-text="">{pieces}</span> }.into_any()
 }
@@ -75,9 +73,19 @@ pub(crate) fn explained_if(text: &str, is_marked: Choice) -> AnyView {
 /// Shows a word with its explanation, and its drawing if it is a mark.
 fn definition(word: &Word) -> AnyView {
     let drawing = DRAWINGS.iter().find(|(key, ..)| *key == word.key).map(|(_, path, class)| {
-        view! { <svg viewBox="0 0 30 16" width="30" height="16" aria-hidden="true"><path d=*path class=*class></path></svg> }
+        view! {
+            <svg viewBox="0 0 30 16" width="30" height="16" aria-hidden="true">
+                <path d=*path class=*class></path>
+            </svg>
+        }
     });
-    view! { <dl class="definition" data-own-text=""><dt>{word.title.clone()}{drawing}</dt><dd>{word.meaning.clone()}</dd></dl> }.into_any()
+    view! {
+        <dl class="definition" data-own-text="">
+            <dt>{word.title.clone()}{drawing}</dt>
+            <dd>{word.meaning.clone()}</dd>
+        </dl>
+    }
+    .into_any()
 }
 
 /// The whole glossary with a search field, for the help dialog.
@@ -90,10 +98,7 @@ pub(crate) fn WordList() -> impl IntoView {
         }
         let (glossary, query) = (glossary(), query.get());
         let mut list = Vec::new();
-        for section in glossary
-            .search(&query)
-            .chunk_by(|one, other| one.section == other.section)
-        {
+        for section in glossary.search(&query).chunk_by(|one, other| one.section == other.section) {
             if query.trim().is_empty() {
                 list.push(view! { <h3 data-own-text="">{section[0].section.clone()}</h3> }.into_any());
             }
@@ -103,14 +108,24 @@ pub(crate) fn WordList() -> impl IntoView {
     };
     let count = move || format!("Found: {}", glossary().search(&query.get()).len());
     view! {
-        <p class="hint">"Point at any word or mark on the page, or tap it, and it explains itself. F2 does the same from the keyboard."</p>
+        <p class="hint">
+            "Point at any word or mark on the page, or tap it, and it explains itself. F2 does the same from the keyboard."
+        </p>
         <div class="word-search">
-            <input type="search" aria-label="Find a word or mark" placeholder="Find a word or mark"
+            <input
+                type="search"
+                aria-label="Find a word or mark"
+                placeholder="Find a word or mark"
                 prop:value=query.get_untracked()
-                on:input=widgets::on(move |event| query.set(event_target_value(&event))) />
-            <span class="hint" role="status">{count}</span>
+                on:input=widgets::on(move |event| query.set(event_target_value(&event)))
+            />
+            <span class="hint" role="status">
+                {count}
+            </span>
         </div>
-        <div class="word-list" tabindex="0" role="group" aria-label="Glossary">{list}</div>
+        <div class="word-list" tabindex="0" role="group" aria-label="Glossary">
+            {list}
+        </div>
     }
 }
 
@@ -124,12 +139,12 @@ fn failure() -> Option<AnyView> {
 #[component]
 pub(crate) fn Legend() -> impl IntoView {
     let group = |(heading, keys): (&'static str, &'static [&'static str])| {
-        let marks = move || {
-            keys.iter()
-                .filter_map(|key| glossary().word(key).map(definition))
-                .collect::<Vec<AnyView>>()
-        };
-        view! { <h3>{heading}</h3>{marks} }
+        let marks =
+            move || keys.iter().filter_map(|key| glossary().word(key).map(definition)).collect::<Vec<AnyView>>();
+        view! {
+            <h3>{heading}</h3>
+            {marks}
+        }
     };
     view! {
         <dialog id=dialog::LEGEND aria-labelledby="legend-title">

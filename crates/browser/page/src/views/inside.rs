@@ -82,7 +82,12 @@ pub(crate) fn Inside() -> impl IntoView {
         Subject::Nothing | Subject::Cluster => ().into_any(),
     };
     let is_folded = flag(|model| !model.is_unfolded(Part::Timeline));
-    let body = view! { <div>{body}</div><div class="of-instant" hidden=is_folded><InstantPanel /></div> };
+    let body = view! {
+        <div>{body}</div>
+        <div class="of-instant" hidden=is_folded>
+            <InstantPanel />
+        </div>
+    };
     // The actions come first, so that a keyboard reaches them without passing every value.
     let actions = view! { <div class="card-actions">{actions}</div> }.into_any();
     parts::frame("card", title, parts::close, [actions, body.into_any(), ().into_any()])
@@ -95,10 +100,7 @@ fn subject(model: &Model) -> Subject {
     signals().changes.track();
     match signals().selected.get() {
         Selection::Leader if compares(model) => Subject::Nothing,
-        Selection::Leader => model
-            .shown()
-            .leader()
-            .map_or(Subject::Cluster, |leader| Subject::Node(leader.id)),
+        Selection::Leader => model.shown().leader().map_or(Subject::Cluster, |leader| Subject::Node(leader.id)),
         Selection::Node(id) => Subject::Node(id),
         Selection::Entry(id, index) => Subject::Entry(id, index),
         Selection::Link(one, other) => Subject::Link(one, other),

@@ -100,9 +100,7 @@ fn handle_key(event: &KeyboardEvent) -> bool {
         was_done: DONE.get(),
         composing: composes(event),
         focus: focused.as_ref().map_or(Focus::Elsewhere, focus_on),
-        on_control: focused
-            .as_ref()
-            .is_some_and(|element| is(element, "button, a, summary, input")),
+        on_control: focused.as_ref().is_some_and(|element| is(element, "button, a, summary, input")),
         shows_story,
         single: settings.single_keys,
     });
@@ -150,10 +148,7 @@ fn carry_out(action: Action) -> bool {
 /// Returns where the focus is.
 fn focus_on(element: &Element) -> Focus {
     let within = |selector: &str| element.closest(selector).is_ok_and(|found| found.is_some());
-    if is(
-        element,
-        "input:not([type=range]):not([type=checkbox]), textarea, select, [contenteditable]",
-    ) {
+    if is(element, "input:not([type=range]):not([type=checkbox]), textarea, select, [contenteditable]") {
         Focus::Text
     } else if let Some(id) = focused_node(element) {
         Focus::Node(id)
@@ -194,10 +189,7 @@ fn decline_question(focused: Option<&Element>) -> bool {
 fn toggle(id: NodeId) -> bool {
     let known = model().shown().members().contains(&id);
     if known {
-        if browser::document()
-            .query_selector(".cluster:focus-within")
-            .is_ok_and(|found| found.is_some())
-        {
+        if browser::document().query_selector(".cluster:focus-within").is_ok_and(|found| found.is_some()) {
             focus(&format!("[data-node=\"{}\"]", id.0));
         }
         super::ring::node_buttons::press(id);
@@ -215,18 +207,13 @@ fn focus_neighbour(id: Option<NodeId>, by: i32) {
         None => by.min(0),
     };
     if count > 0 {
-        focus(&format!(
-            "[data-node=\"{}\"]",
-            members[next.rem_euclid(count) as usize].0
-        ));
+        focus(&format!("[data-node=\"{}\"]", members[next.rem_euclid(count) as usize].0));
     }
 }
 
 fn change_speed(factor: f64) {
     let rate = leptos::prelude::GetUntracked::get_untracked(&signals().settings).rate;
-    send(Command::ChangeSettings(settings_with(|settings| {
-        settings.rate = rate * factor
-    })));
+    send(Command::ChangeSettings(settings_with(|settings| settings.rate = rate * factor)));
 }
 
 fn open_load() {

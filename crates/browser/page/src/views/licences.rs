@@ -31,11 +31,7 @@ pub(super) fn open() {
     if !matches!(*state.read_untracked(), Notices::Loaded(_)) {
         state.set(Notices::Loading);
         browser::spawn(async move {
-            state.set(
-                site_files::text_at(NOTICES)
-                    .await
-                    .map_or(Notices::Missing, Notices::Loaded),
-            )
+            state.set(site_files::text_at(NOTICES).await.map_or(Notices::Missing, Notices::Loaded))
         });
     }
 }
@@ -61,11 +57,23 @@ pub(crate) fn LicencesDialog() -> impl IntoView {
     });
     view! {
         <dialog id=DIALOG class="help" aria-labelledby="licences-title">
-            <h2 id="licences-title" tabindex="-1" autofocus>"Licences"</h2>
+            <h2 id="licences-title" tabindex="-1" autofocus>
+                "Licences"
+            </h2>
             <p role="status">{status}</p>
-            <pre tabindex="0" role="region" aria-labelledby="licences-title" lang="en" data-own-text=""
-                hidden=flag(move |_| notices().is_empty())>{text(move |_| notices())}</pre>
-            <div class="dialog-buttons"><button on:click=act(|| dialog::close(DIALOG))>"Close"</button></div>
+            <pre
+                tabindex="0"
+                role="region"
+                aria-labelledby="licences-title"
+                lang="en"
+                data-own-text=""
+                hidden=flag(move |_| notices().is_empty())
+            >
+                {text(move |_| notices())}
+            </pre>
+            <div class="dialog-buttons">
+                <button on:click=act(|| dialog::close(DIALOG))>"Close"</button>
+            </div>
         </dialog>
     }
 }

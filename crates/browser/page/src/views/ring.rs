@@ -72,10 +72,7 @@ pub(crate) fn Ring() -> impl IntoView {
     let shown = signals().shown_members;
     glossary::explain_picture(".ring-stage", |area, x, y| {
         let key = word_at((x - area.left()) / area.width(), (y - area.top()) / area.width())?;
-        Some(Spot {
-            x,
-            ..Spot::beside(key, area)
-        })
+        Some(Spot { x, ..Spot::beside(key, area) })
     });
     asking::ask_in_picture(".ring-stage", |area, x, y| {
         let (id, is_on_timer) = node_near((x - area.left()) / area.width(), (y - area.top()) / area.width())?;
@@ -108,7 +105,11 @@ fn node_near(x: f64, y: f64) -> Option<(NodeId, bool)> {
 #[component]
 pub(crate) fn StartAll() -> impl IntoView {
     let all_run = flag(|model| model.shown().members_only().all(Node::runs));
-    view! { <button disabled=all_run on:click=act(|| send(Command::StartAll))>"Start all"</button> }
+    view! {
+        <button disabled=all_run on:click=act(|| send(Command::StartAll))>
+            "Start all"
+        </button>
+    }
 }
 
 /// The note beside the ring. It counts the messages in flight, unless there is a change in progress, an outdated
@@ -156,10 +157,7 @@ pub(crate) fn RingFoot() -> impl IntoView {
 
 /// Reports whether the members have changed since the cluster was founded.
 fn have_changed(cluster: &Cluster) -> bool {
-    cluster
-        .nodes()
-        .filter_map(|node| node.status.as_ref())
-        .any(|status| status.configuration_index > LogIndex::ZERO)
+    cluster.nodes().filter_map(|node| node.status.as_ref()).any(|status| status.configuration_index > LogIndex::ZERO)
 }
 
 /// Describes the node that lacks many entries. For a while after it has caught up, says that it was sent a snapshot.
@@ -197,14 +195,8 @@ pub(crate) fn ring_buttons(source: Source, count: usize) -> impl IntoView {
     let members = || (1..=count as u8).map(NodeId);
     let links = members()
         .filter(|_| count <= DRAWN_MAX && source.is_page())
-        .flat_map(|one| {
-            members()
-                .filter(move |other| *other > one)
-                .map(move |other| (one, other))
-        });
-    let links: Vec<_> = links
-        .map(|(one, other)| view! { <LinkHandle source one other count /> })
-        .collect();
+        .flat_map(|one| members().filter(move |other| *other > one).map(move |other| (one, other)));
+    let links: Vec<_> = links.map(|(one, other)| view! { <LinkHandle source one other count /> }).collect();
     let nodes: Vec<_> = members().map(|id| view! { <NodeButton source id count /> }).collect();
     (links, nodes)
 }
@@ -238,11 +230,7 @@ fn NodeButton(source: Source, id: NodeId, count: usize) -> impl IntoView {
             press(id);
         }
     });
-    let caption_class = if y < ASPECT / 2.0 - 0.01 {
-        "node-caption above"
-    } else {
-        "node-caption"
-    };
+    let caption_class = if y < ASPECT / 2.0 - 0.01 { "node-caption above" } else { "node-caption" };
     let colour = source.text(move |screen| match screen.cluster.node(id) {
         Some(node) if would_flicker(screen.is_calm(), node) => "var(--dim)".to_owned(),
         node => canvas::term_variable(node.map_or(Term(0), Node::term)),
@@ -310,23 +298,21 @@ fn LinkHandle(source: Source, one: NodeId, other: NodeId, count: usize) -> impl 
         };
         format!("Link {one} – {other}, {state}")
     };
-    let class = source.text(move |screen| {
-        if cut(screen) == (false, false) {
-            "link"
-        } else {
-            "link cut"
-        }
-        .to_owned()
-    });
-    let is_unused = source.flag(move |screen| {
-        [one, other]
-            .iter()
-            .any(|id| screen.cluster.node(*id).is_some_and(Node::is_removed))
-    });
+    let class = source.text(move |screen| if cut(screen) == (false, false) { "link" } else { "link cut" }.to_owned());
+    let is_unused =
+        source.flag(move |screen| [one, other].iter().any(|id| screen.cluster.node(*id).is_some_and(Node::is_removed)));
     let is_chosen = flag(move |_| asking::is_card_open() && signals().selected.get() == Selection::Link(one, other));
     view! {
-        <button class=class prop:style=style hidden=is_unused data-word="link" data-chosen=is_chosen aria-label=source.text(name)
-            title="Cut this link, or slow it" on:click=act(move || asking::open_card(Selection::Link(one, other)))></button>
+        <button
+            class=class
+            prop:style=style
+            hidden=is_unused
+            data-word="link"
+            data-chosen=is_chosen
+            aria-label=source.text(name)
+            title="Cut this link, or slow it"
+            on:click=act(move || asking::open_card(Selection::Link(one, other)))
+        ></button>
     }
 }
 
@@ -338,9 +324,7 @@ fn caption_of(screen: &Screen, id: NodeId) -> Caption {
         return Caption::default();
     };
     let is_asked = screen.lesson(|it| it.question.as_ref().is_some_and(|it| it.asks_for_node)) == Some(true);
-    let all_wait = cluster
-        .nodes()
-        .all(|node| node.role().is_none_or(|role| role == Role::Follower));
+    let all_wait = cluster.nodes().all(|node| node.role().is_none_or(|role| role == Role::Follower));
     let shows_timers = !screen.is_calm() && (is_asked || all_wait) && !screen.hides(StagePart::Timers);
     if screen.hides_pre_votes() && will_pass_pre_vote(cluster, node) {
         return Caption::default();

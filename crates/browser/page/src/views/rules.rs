@@ -24,16 +24,17 @@ use crate::state::inside::selection::SideTab;
 #[component]
 pub(crate) fn RulesButton() -> impl IntoView {
     let is_open = || signals().side_tab.get() == SideTab::Rules;
-    let toggle = act(move || {
-        if untrack(is_open) {
-            open::close()
-        } else {
-            open::rows(None)
-        }
-    });
+    let toggle = act(move || if untrack(is_open) { open::close() } else { open::rows(None) });
     view! {
-        <button data-do="rules" aria-controls="rules" aria-expanded=text(move |_| pressed(is_open()))
-            title="Change a rule of Raft, and find out what happens" on:click=toggle>"Rules"</button>
+        <button
+            data-do="rules"
+            aria-controls="rules"
+            aria-expanded=text(move |_| pressed(is_open()))
+            title="Change a rule of Raft, and find out what happens"
+            on:click=toggle
+        >
+            "Rules"
+        </button>
     }
 }
 
@@ -54,7 +55,11 @@ pub(crate) fn AblatedPill() -> impl IntoView {
         let labels = [trace::edits::label(&panel.ablation.edits), panel.ablation.label.clone()];
         labels.into_iter().flatten().next().unwrap_or_default()
     });
-    view! { <span class="ablated" hidden=flag(move |model| words(model).is_empty()) title=title>{text(words)}</span> }
+    view! {
+        <span class="ablated" hidden=flag(move |model| words(model).is_empty()) title=title>
+            {text(words)}
+        </span>
+    }
 }
 
 /// The notice that names the first step that breaks a rule, and the rule that would have prevented a violation.
@@ -71,9 +76,23 @@ pub(crate) fn MissingRule() -> impl IntoView {
             let compare = act(|| question_views::call(|views| (views.compare_with_rule)()));
             view! {
                 <div class="notice missing-rule">
-                    <span><span>{panel_text(guarantees::what_happened)}</span>" "<span>{finding}</span>" "<span>{wrong_step}</span></span>
-                    <button data-do="same-moves" aria-haspopup="dialog" hidden=is_harmless on:click=compare>"The same moves with the rule"</button>
-                    <button data-do="wrong-step" hidden=at.is_none() on:click=widgets::request(move || Request::LookAt(at))>"Show this step"</button>
+                    <span>
+                        <span>{panel_text(guarantees::what_happened)}</span>
+                        " "
+                        <span>{finding}</span>
+                        " "
+                        <span>{wrong_step}</span>
+                    </span>
+                    <button data-do="same-moves" aria-haspopup="dialog" hidden=is_harmless on:click=compare>
+                        "The same moves with the rule"
+                    </button>
+                    <button
+                        data-do="wrong-step"
+                        hidden=at.is_none()
+                        on:click=widgets::request(move || Request::LookAt(at))
+                    >
+                        "Show this step"
+                    </button>
                 </div>
             }
         };

@@ -35,22 +35,52 @@ pub(crate) fn Settings() -> impl IntoView {
     view! {
         <dialog id="settings-dialog" class="settings" aria-labelledby="settings-title">
             <div class="settings-head">
-                <h2 id="settings-title" tabindex="-1" autofocus>"Settings"</h2>
-                <button data-do="start-over-now" hidden=browser::processes().is_some() on:click=act(|| { close(SETTINGS); open(START_OVER); })>"Start over"</button>
+                <h2 id="settings-title" tabindex="-1" autofocus>
+                    "Settings"
+                </h2>
+                <button
+                    data-do="start-over-now"
+                    hidden=browser::processes().is_some()
+                    on:click=act(|| {
+                        close(SETTINGS);
+                        open(START_OVER);
+                    })
+                >
+                    "Start over"
+                </button>
             </div>
             <div class="settings-groups">
-                <div><PageSettings /></div>
                 <div>
-                    <h3 id="settings-timers" tabindex="-1">"Timers"</h3>
-                    <p class="hint" hidden=flag(|model| !model.shows_past())>"Timers and network are those of the live cluster, whatever the page shows."</p>
+                    <PageSettings />
+                </div>
+                <div>
+                    <h3 id="settings-timers" tabindex="-1">
+                        "Timers"
+                    </h3>
+                    <p class="hint" hidden=flag(|model| !model.shows_past())>
+                        "Timers and network are those of the live cluster, whatever the page shows."
+                    </p>
                     <div class="presets" role="group" aria-label="Presets of timers">
-                        <button data-do="split-vote" title="Fire all timers at once" hidden=flag(|model| model.shows_past() || !model.can_split_vote())
-                            on:click=act(|| { close(SETTINGS); send(Command::SplitVote); })>"Split the vote"</button>
+                        <button
+                            data-do="split-vote"
+                            title="Fire all timers at once"
+                            hidden=flag(|model| model.shows_past() || !model.can_split_vote())
+                            on:click=act(|| {
+                                close(SETTINGS);
+                                send(Command::SplitVote);
+                            })
+                        >
+                            "Split the vote"
+                        </button>
                         <button on:click=act(|| preset((150, 300), 50))>"150–300 ms, as in the paper"</button>
                         <button on:click=act(|| preset((1_000, 5_000), 250))>"1–5 s, to watch"</button>
                     </div>
-                    <Number name="election_min" /><Number name="election_max" /><Number name="heartbeat" />
-                    <p class="notice settings-warning" role="status" hidden=flag(move |_| warning().is_none())>{text(move |_| warning().unwrap_or_default())}</p>
+                    <Number name="election_min" />
+                    <Number name="election_max" />
+                    <Number name="heartbeat" />
+                    <p class="notice settings-warning" role="status" hidden=flag(move |_| warning().is_none())>
+                        {text(move |_| warning().unwrap_or_default())}
+                    </p>
                 </div>
                 <div>
                     <h3>"Network"</h3>
@@ -60,33 +90,56 @@ pub(crate) fn Settings() -> impl IntoView {
                         <button on:click=act(|| set_network(200.0, 0.0))>"Slow"</button>
                         <button on:click=act(|| set_network(VERY_SLOW_MS, 0.0))>"Very slow"</button>
                     </div>
-                    <Number name="delay" /><Number name="jitter" /><Number name="loss" />
+                    <Number name="delay" />
+                    <Number name="jitter" />
+                    <Number name="loss" />
                 </div>
                 <div>
                     <h3>"Nodes"</h3>
-                    <label class="row"><span>"When the page opens"</span>
-                        <select aria-label="When the page opens" on:change=widgets::on(|event| {
-                            let all = event_target_value(&event) == "all";
-                            send(Command::ChangeSettings(settings_with(|settings| settings.start_all = all)));
-                        })>
-                            <option value="all" selected=move || settings.with(|settings| settings.start_all)>"start all nodes"</option>
-                            <option value="none" selected=move || settings.with(|settings| !settings.start_all)>"start none"</option>
+                    <label class="row">
+                        <span>"When the page opens"</span>
+                        <select
+                            aria-label="When the page opens"
+                            on:change=widgets::on(|event| {
+                                let all = event_target_value(&event) == "all";
+                                send(Command::ChangeSettings(settings_with(|settings| settings.start_all = all)));
+                            })
+                        >
+                            <option value="all" selected=move || settings.with(|settings| settings.start_all)>
+                                "start all nodes"
+                            </option>
+                            <option value="none" selected=move || settings.with(|settings| !settings.start_all)>
+                                "start none"
+                            </option>
                         </select>
                     </label>
                     <Number name="snapshot" />
-                    <p class="hint">"Applies when a node starts next. After the same number of entries once more, the node deletes the entries that the snapshot replaces. A follower that lacks them receives the snapshot (Raft §7)."</p>
+                    <p class="hint">
+                        "Applies when a node starts next. After the same number of entries once more, the node deletes the entries that the snapshot replaces. A follower that lacks them receives the snapshot (Raft §7)."
+                    </p>
                 </div>
                 <ExtensionSettings />
             </div>
             <div class="dialog-buttons">
-                <button class="licences" data-do="licences" aria-haspopup="dialog"
-                    on:click=act(|| question_views::call(|views| (views.open_licences)()))>"Licences"</button>
+                <button
+                    class="licences"
+                    data-do="licences"
+                    aria-haspopup="dialog"
+                    on:click=act(|| question_views::call(|views| (views.open_licences)()))
+                >
+                    "Licences"
+                </button>
                 <button on:click=act(restore_defaults)>"Defaults"</button>
                 // A field that loses the focus can show a warning, which would move this button away before the click ends.
-                <button on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default()) on:click=act(|| {
-                    browser::find(":focus").map(|field| field.blur());
-                    close(SETTINGS);
-                })>"Close"</button>
+                <button
+                    on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default())
+                    on:click=act(|| {
+                        browser::find(":focus").map(|field| field.blur());
+                        close(SETTINGS);
+                    })
+                >
+                    "Close"
+                </button>
             </div>
         </dialog>
     }
@@ -117,28 +170,68 @@ fn PageSettings() -> impl IntoView {
     view! {
         <h3>"This page"</h3>
         <LanguageChoice />
-        <label class="row"><span>"Nodes"</span>
-            <select aria-label="Nodes" disabled=browser::processes().is_some() on:change=widgets::on(move |event| {
-                chosen.set(event_target_value(&event).parse().unwrap_or(here));
-            })>
-                {(1..=WORKERS_MAX).map(|count| view! { <option value=count selected=count == here>{count}</option> }).collect_view()}
+        <label class="row">
+            <span>"Nodes"</span>
+            <select
+                aria-label="Nodes"
+                disabled=browser::processes().is_some()
+                on:change=widgets::on(move |event| {
+                    chosen.set(event_target_value(&event).parse().unwrap_or(here));
+                })
+            >
+                {(1..=WORKERS_MAX)
+                    .map(|count| {
+                        view! {
+                            <option value=count selected=count == here>
+                                {count}
+                            </option>
+                        }
+                    })
+                    .collect_view()}
             </select>
-            <button disabled=flag(move |_| chosen.get() == here) on:click=act(move || other_cluster::change_founders(chosen.get_untracked()))>"Change"</button>
+            <button
+                disabled=flag(move |_| chosen.get() == here)
+                on:click=act(move || other_cluster::change_founders(chosen.get_untracked()))
+            >
+                "Change"
+            </button>
         </label>
         <p class="hint" hidden=flag(move |_| chosen.get() == here)>
-            <span>{widgets::text(|model| reload_warning(model).unwrap_or("The page reloads with another cluster of this size, and this one keeps its logs.").to_owned())}</span>" "
+            <span>
+                {widgets::text(|model| {
+                    reload_warning(model)
+                        .unwrap_or("The page reloads with another cluster of this size, and this one keeps its logs.")
+                        .to_owned()
+                })}
+            </span>
+            " "
             <span>"To grow or shrink this one, use the card of a node (⋯)."</span>
         </p>
-        <label class="row" title="After each of your actions, the cluster runs slowly until the consequence has ended."><span>"Slow motion"</span>
-            <input type="checkbox" aria-label="Slow motion after my actions" prop:checked=|| signals().tempo.get() != Tempo::Full
-                on:change=widgets::on(|event| send(Command::SetTempo(if event_target_checked(&event) { Tempo::Reading } else { Tempo::Full }))) />
+        <label class="row" title="After each of your actions, the cluster runs slowly until the consequence has ended.">
+            <span>"Slow motion"</span>
+            <input
+                type="checkbox"
+                aria-label="Slow motion after my actions"
+                prop:checked=|| signals().tempo.get() != Tempo::Full
+                on:change=widgets::on(|event| send(
+                    Command::SetTempo(if event_target_checked(&event) { Tempo::Reading } else { Tempo::Full }),
+                ))
+            />
         </label>
-        <label class="row" title="When off, keys that type a character do nothing, although the hints of buttons name them. Arrows, Enter, Space and Escape still work."><span>"Single-letter keys"</span>
-            <input type="checkbox" aria-label="Single-letter keys" prop:checked=move || settings.with(|settings| settings.single_keys)
+        <label
+            class="row"
+            title="When off, keys that type a character do nothing, although the hints of buttons name them. Arrows, Enter, Space and Escape still work."
+        >
+            <span>"Single-letter keys"</span>
+            <input
+                type="checkbox"
+                aria-label="Single-letter keys"
+                prop:checked=move || settings.with(|settings| settings.single_keys)
                 on:change=widgets::on(|event| {
                     let on = event_target_checked(&event);
                     send(Command::ChangeSettings(settings_with(|settings| settings.single_keys = on)));
-                }) />
+                })
+            />
         </label>
     }
 }
@@ -152,9 +245,7 @@ fn Number(name: &'static str) -> impl IntoView {
             known.range,
             Box::new(move || settings.with(known.read)),
             Box::new(|value| {
-                send(Command::ChangeSettingsAndTell(settings_with(|settings| {
-                    (known.write)(settings, value)
-                })))
+                send(Command::ChangeSettingsAndTell(settings_with(|settings| (known.write)(settings, value))))
             }),
         )
     })
@@ -177,19 +268,7 @@ fn set_network(delay_ms: f64, loss_percent: f64) {
 fn restore_defaults() {
     send(Command::ResetOptions);
     send(Command::ChangeSettingsAndTell(settings_with(|settings| {
-        let Chosen {
-            nodes,
-            start_all,
-            single_keys,
-            are_processes,
-            ..
-        } = *settings;
-        *settings = Chosen {
-            nodes,
-            start_all,
-            single_keys,
-            are_processes,
-            ..Chosen::default()
-        };
+        let Chosen { nodes, start_all, single_keys, are_processes, .. } = *settings;
+        *settings = Chosen { nodes, start_all, single_keys, are_processes, ..Chosen::default() };
     })));
 }

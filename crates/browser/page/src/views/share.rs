@@ -43,7 +43,11 @@ pub(crate) fn Share() -> impl IntoView {
         }
     });
     let way = |name: &'static str, label: &'static str, opener: fn(QuestionViews) -> fn()| {
-        view! { <button data-do=name aria-haspopup="dialog" on:click=act(move || open_dialog(opener))>{label}</button> }
+        view! {
+            <button data-do=name aria-haspopup="dialog" on:click=act(move || open_dialog(opener))>
+                {label}
+            </button>
+        }
     };
     let mut ways = [
         way("copy-link", "Copy link", |views| views.copy_link),
@@ -53,22 +57,55 @@ pub(crate) fn Share() -> impl IntoView {
         ways.reverse();
     }
     view! {
-        <details class="files" id="files"><summary>"Share"</summary><div class="files-menu" on:click=chosen>
-            {Vec::from(ways)}
-            <button data-do="picture" aria-haspopup="dialog" on:click=act(|| open_dialog(|views| views.open_picture))>"Picture"</button>
-            <RequestButton name="make file".to_owned() label="Save run" does=Request::Export(ExportKind::File) />
-            <details><summary data-do="share-more">"More"</summary><div>
-                <button on:click=act(choose_file)>"Open a run…"</button>
-                <button data-do="embed" on:click=act(embedding::open)>"Embed…"</button>
-                <button data-do="make link" on:click=act(link_to_instant)>"Link to this instant"</button>
-                {PRODUCTS.iter().map(|(product, name, label)| view! {
-                    <RequestButton name=(*name).to_owned() label=*label does=Request::Export(*product) />
-                }).collect_view()}
-                // `www/viewer-start.js` listens for this click.
-                <button data-do="own-raft" aria-haspopup="dialog">"Your own Raft…"</button>
-                <button data-do="add-step" title="Write a lesson about this run" on:click=act(own_lessons::add_step)>"Add a step"</button>
-            </div></details>
-        </div></details>
+        <details class="files" id="files">
+            <summary>"Share"</summary>
+            <div class="files-menu" on:click=chosen>
+                {Vec::from(ways)}
+                <button
+                    data-do="picture"
+                    aria-haspopup="dialog"
+                    on:click=act(|| open_dialog(|views| views.open_picture))
+                >
+                    "Picture"
+                </button>
+                <RequestButton name="make file".to_owned() label="Save run" does=Request::Export(ExportKind::File) />
+                <details>
+                    <summary data-do="share-more">"More"</summary>
+                    <div>
+                        <button on:click=act(choose_file)>"Open a run…"</button>
+                        <button data-do="embed" on:click=act(embedding::open)>
+                            "Embed…"
+                        </button>
+                        <button data-do="make link" on:click=act(link_to_instant)>
+                            "Link to this instant"
+                        </button>
+                        {PRODUCTS
+                            .iter()
+                            .map(|(product, name, label)| {
+                                view! {
+                                    <RequestButton
+                                        name=(*name).to_owned()
+                                        label=*label
+                                        does=Request::Export(*product)
+                                    />
+                                }
+                            })
+                            .collect_view()}
+                        // `www/viewer-start.js` listens for this click.
+                        <button data-do="own-raft" aria-haspopup="dialog">
+                            "Your own Raft…"
+                        </button>
+                        <button
+                            data-do="add-step"
+                            title="Write a lesson about this run"
+                            on:click=act(own_lessons::add_step)
+                        >
+                            "Add a step"
+                        </button>
+                    </div>
+                </details>
+            </div>
+        </details>
     }
 }
 
@@ -103,9 +140,7 @@ pub(crate) fn FileToOpen() -> impl IntoView {
     take_drops();
     open_offered();
     let chosen = widgets::on(|event: Event| {
-        let input = event
-            .target()
-            .and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
+        let input = event.target().and_then(|target| target.dyn_into::<HtmlInputElement>().ok());
         let Some(input) = input else { return };
         open_all(input.files());
         input.set_value("");
@@ -163,9 +198,7 @@ fn open_offered() {
 async fn fetch(name: &str) -> Result<web_sys::File, JsValue> {
     // Only a name is allowed here: another address could name somebody else's file.
     let name: String = name.chars().filter(|letter| !"/\\:?".contains(*letter)).collect();
-    let response: web_sys::Response = JsFuture::from(browser::window().fetch_with_str(&name))
-        .await?
-        .dyn_into()?;
+    let response: web_sys::Response = JsFuture::from(browser::window().fetch_with_str(&name)).await?.dyn_into()?;
     if !response.ok() {
         return Err(format!("the server answered {}", response.status()).into());
     }
@@ -176,9 +209,7 @@ async fn fetch(name: &str) -> Result<web_sys::File, JsValue> {
 }
 
 fn open_all(files: Option<FileList>) {
-    let files = files
-        .into_iter()
-        .flat_map(|files| (0..files.length()).filter_map(move |position| files.get(position)));
+    let files = files.into_iter().flat_map(|files| (0..files.length()).filter_map(move |position| files.get(position)));
     files.for_each(open);
 }
 
@@ -198,10 +229,7 @@ fn open(file: web_sys::File) {
         let opens = match JsFuture::from(file.array_buffer()).await {
             Ok(buffer) => model().may_ask_recorder().map(|()| {
                 let bytes = js_sys::Uint8Array::new(&buffer).to_vec();
-                send(Command::OpenRun(ToRecorder::OpenFile {
-                    name: name.clone(),
-                    bytes,
-                }));
+                send(Command::OpenRun(ToRecorder::OpenFile { name: name.clone(), bytes }));
             }),
             // For a folder, browsers say that a file was not found.
             Err(_) => {

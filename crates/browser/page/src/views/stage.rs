@@ -48,8 +48,19 @@ pub(super) fn StageFoot() -> impl IntoView {
         let has_episode = model.shows_past() || model.has_person_acted() || model.is_unfolded(Part::Tools);
         !has_episode || model.may_ask_recorder().is_err()
     });
-    view! { <WhatIfButton hidden=is_early /><div class="stage-foot"><StageSentence /><Player /><NextStep /></div>
-    <SkipButton label="Go to the story" to=".episode.current li.shown [data-at]" or=".reading :is(.story, .lesson-body)" /> }
+    view! {
+        <WhatIfButton hidden=is_early />
+        <div class="stage-foot">
+            <StageSentence />
+            <Player />
+            <NextStep />
+        </div>
+        <SkipButton
+            label="Go to the story"
+            to=".episode.current li.shown [data-at]"
+            or=".reading :is(.story, .lesson-body)"
+        />
+    }
 }
 
 /// Starts to show the parts that are needed.

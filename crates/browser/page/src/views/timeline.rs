@@ -59,15 +59,9 @@ pub(crate) fn Timeline() -> impl IntoView {
     };
     // The tooltip stands beside the pointer, on the side with more room.
     let left = move |panel: &Panel| {
-        let width = canvas
-            .get_untracked()
-            .map_or(0.0, |canvas| f64::from(canvas.client_width()));
+        let width = canvas.get_untracked().map_or(0.0, |canvas| f64::from(canvas.client_width()));
         let x = panel.tip.as_ref().map_or(0.0, |tip| tip.x);
-        if x > width * 0.6 {
-            format!("calc({x}px - 12px - 100%)")
-        } else {
-            format!("{}px", x + 12.0)
-        }
+        if x > width * 0.6 { format!("calc({x}px - 12px - 100%)") } else { format!("{}px", x + 12.0) }
     };
     view! {
         <div
@@ -77,11 +71,13 @@ pub(crate) fn Timeline() -> impl IntoView {
             tabindex="0"
             aria-label="Timeline"
             data-marks="timeline overview virtual-time term-row operation lane message request-vote vote append has refused stale-term
-                install-snapshot lost stopped commit-mark election-mark start appended flush heartbeat heartbeat-row fault more guarantee"
+            install-snapshot lost stopped commit-mark election-mark start appended flush heartbeat heartbeat-row fault more guarantee"
             aria-valuemin=spoken(|spoken| seconds(spoken.first))
             aria-valuemax=spoken(|spoken| seconds(spoken.last))
             aria-valuenow=spoken(|spoken| seconds(spoken.at))
-            aria-valuetext=spoken(|spoken| if spoken.text.is_empty() { "0 seconds".to_owned() } else { spoken.text.clone() })
+            aria-valuetext=spoken(|spoken| {
+                if spoken.text.is_empty() { "0 seconds".to_owned() } else { spoken.text.clone() }
+            })
             aria-keyshortcuts="A D W S F E C X M V N Comma Period Home End"
             style:min-height=panel_text(least_height)
         >
@@ -90,16 +86,31 @@ pub(crate) fn Timeline() -> impl IntoView {
                 aria-hidden="true"
                 on:pointerdown=pointer(|pointer, x, y| Gesture::Press { pointer, x, y })
                 on:pointermove=pointer(|pointer, x, y| Gesture::Move { pointer, x, y })
-                on:pointerup=pointer(|pointer, x, y| Gesture::Release { pointer, x, y, whole: true })
-                on:pointercancel=pointer(|pointer, x, y| Gesture::Release { pointer, x, y, whole: false })
+                on:pointerup=pointer(|pointer, x, y| Gesture::Release {
+                    pointer,
+                    x,
+                    y,
+                    whole: true,
+                })
+                on:pointercancel=pointer(|pointer, x, y| Gesture::Release {
+                    pointer,
+                    x,
+                    y,
+                    whole: false,
+                })
                 on:pointerleave=widgets::on(|_: PointerEvent| send_gesture(Gesture::Leave))
                 on:wheel=widgets::on(send_wheel)
             ></canvas>
-            <div class="tip" aria-hidden="true" hidden=panel_flag(|panel| panel.tip.is_none()) style:left="0"
+            <div
+                class="tip"
+                aria-hidden="true"
+                hidden=panel_flag(|panel| panel.tip.is_none())
+                style:left="0"
                 style:translate=panel_text(move |panel| {
                     let y = panel.tip.as_ref().map_or(0, |tip| tip.y as i32);
                     format!("{} {}px", left(panel), y + 12)
-                })>
+                })
+            >
                 <b>{tip(|tip| tip.title.clone())}</b>
                 <small>{tip(|tip| tip.when.clone())}</small>
             </div>
@@ -118,11 +129,7 @@ fn explain_marks() {
         let panel = model.panel();
         Some(Spot {
             keys: panel.words.clone(),
-            facts: panel
-                .tip
-                .iter()
-                .flat_map(|tip| [tip.title.clone(), tip.when.clone()])
-                .collect(),
+            facts: panel.tip.iter().flat_map(|tip| [tip.title.clone(), tip.when.clone()]).collect(),
             x: x.min(area.right() - HALF_WIDTH_PX),
             clear: (y - CLEAR_PX, y + CLEAR_PX),
         })
@@ -139,12 +146,7 @@ fn explain_marks() {
 
 /// Returns the least height of the picture for the style sheet. In a low panel, the lanes get thinner to stay in sight.
 fn least_height(panel: &Panel) -> String {
-    let TimelineView {
-        height_px,
-        squeezed_px,
-        below_lanes_px,
-        ..
-    } = panel.timeline;
+    let TimelineView { height_px, squeezed_px, below_lanes_px, .. } = panel.timeline;
     format!("clamp({squeezed_px}px, 100% + {below_lanes_px}px, {height_px}px)")
 }
 
@@ -172,11 +174,7 @@ fn send_wheel(event: WheelEvent) {
     }
     event.prevent_default();
     // Some browsers count lines, most count pixels.
-    let unit = if event.delta_mode() == WheelEvent::DOM_DELTA_LINE {
-        20.0
-    } else {
-        1.0
-    };
+    let unit = if event.delta_mode() == WheelEvent::DOM_DELTA_LINE { 20.0 } else { 1.0 };
     let (x, y) = point_of(&event);
     send_gesture(Gesture::Wheel {
         dx: event.delta_x() * unit,
@@ -190,9 +188,7 @@ fn send_wheel(event: WheelEvent) {
 fn send_pointer(event: &PointerEvent, gesture: fn(i32, f64, f64) -> Gesture) {
     let (x, y) = point_of(event);
     let gesture = gesture(event.pointer_id(), x, y);
-    let canvas = event
-        .target()
-        .and_then(|target| target.dyn_into::<HtmlCanvasElement>().ok());
+    let canvas = event.target().and_then(|target| target.dyn_into::<HtmlCanvasElement>().ok());
     if let (Gesture::Press { .. }, Some(canvas)) = (&gesture, canvas) {
         let _ = canvas.set_pointer_capture(event.pointer_id());
     }

@@ -61,10 +61,7 @@ impl Offers {
         self.status.set("Trying what else could have happened…".to_owned());
         browser::spawn(async move {
             let is_wanted = || self.number.get_untracked() == number;
-            let status = self
-                .find(position, &is_wanted)
-                .await
-                .map_or_else(|why| why, str::to_owned);
+            let status = self.find(position, &is_wanted).await.map_or_else(|why| why, str::to_owned);
             if is_wanted() {
                 self.status.set(status);
             }
@@ -133,15 +130,9 @@ impl Offers {
             (signals().side_tab.get() == SideTab::WhatIf).then(|| {
                 signals().version.track();
                 signals().story.track();
-                let place = model
-                    .shown_place()
-                    .or_else(|| model.shown_story().place_at(model.shown_at()));
-                let episode = place.and_then(|place| {
-                    model
-                        .shown_story()
-                        .episode(place.episode)
-                        .map(|it| (it.number, it.ended))
-                });
+                let place = model.shown_place().or_else(|| model.shown_story().place_at(model.shown_at()));
+                let episode =
+                    place.and_then(|place| model.shown_story().episode(place.episode).map(|it| (it.number, it.ended)));
                 // An action at a picked instant has no sentence yet.
                 signals().panel.track();
                 let acts = model.panel().shown().map(|run| run.acts.len());
@@ -194,48 +185,66 @@ pub(super) fn WhatIfPanel() -> impl IntoView {
     let found = list(Box::new(move || {
         let button = |(change, question): (Change, String)| {
             item(format!("{change:?}"), move || {
-                view! { <button data-do="offer" aria-haspopup="dialog" on:click=act(move || offers.play(change))>{question}</button> }
+                view! {
+                    <button data-do="offer" aria-haspopup="dialog" on:click=act(move || offers.play(change))>
+                        {question}
+                    </button>
+                }
             })
         };
         offers.found.get().into_iter().map(button).collect()
     }));
     let in_vain = list(Box::new(move || {
         let line = |(kind, count): (Kind, u32)| {
-            item(
-                format!("{kind:?} {count}"),
-                move || view! { <li><span>{kind.name()}</span>" "<small>{format!("× {count}")}</small></li> },
-            )
+            item(format!("{kind:?} {count}"), move || {
+                view! {
+                    <li>
+                        <span>{kind.name()}</span>
+                        " "
+                        <small>{format!("× {count}")}</small>
+                    </li>
+                }
+            })
         };
         offers.in_vain.get().into_iter().map(line).collect()
     }));
     let nodes = list(Box::new(move || {
         let button = |id: NodeId| {
             item(id.to_string(), move || {
-                view! { <button aria-label=format!("Let {id} win") on:click=act(move || browser::spawn(offers.let_win(id)))>{id.0.to_string()}</button> }
+                view! {
+                    <button aria-label=format!("Let {id} win") on:click=act(move || browser::spawn(offers.let_win(id)))>
+                        {id.0.to_string()}
+                    </button>
+                }
             })
         };
-        (1..=signals().shown_members.get() as u8)
-            .map(NodeId)
-            .map(button)
-            .collect()
+        (1..=signals().shown_members.get() as u8).map(NodeId).map(button).collect()
     }));
     let choose = widgets::on(move |event: Event| offers.search(event_target_value(&event).parse().ok()));
     view! {
         <div class="what-if">
             <div class="what-if-head">
                 <h3>"What if…"</h3>
-                <select aria-label="Episode" on:change=choose>{episode_options(offers.episodes, offers.chosen)}</select>
-                <button aria-label="Close" on:click=act(close)>"✕"</button>
+                <select aria-label="Episode" on:change=choose>
+                    {episode_options(offers.episodes, offers.chosen)}
+                </select>
+                <button aria-label="Close" on:click=act(close)>
+                    "✕"
+                </button>
             </div>
             <div class="what-if-offers">
-                {found}
-                <p role="status">{text(move |_| offers.status.get())}</p>
-                <ul>{in_vain}</ul>
+                {found} <p role="status">{text(move |_| offers.status.get())}</p> <ul>{in_vain}</ul>
             </div>
-            <div class="what-if-nodes" hidden=flag(move |_| offers.passage.read().as_ref().and_then(Passage::election).is_none())>
-                <span>"Or let this node win:"</span>{nodes}
+            <div
+                class="what-if-nodes"
+                hidden=flag(move |_| offers.passage.read().as_ref().and_then(Passage::election).is_none())
+            >
+                <span>"Or let this node win:"</span>
+                {nodes}
             </div>
-            <p class="what-if-hindrance" role="status">{text(move |_| offers.hindrance.get())}</p>
+            <p class="what-if-hindrance" role="status">
+                {text(move |_| offers.hindrance.get())}
+            </p>
         </div>
         <Tools />
     }

@@ -26,19 +26,12 @@ struct Expected {
 
 /// Expects the action or the event itself.
 fn event(title: String, first: &[&str]) -> Expected {
-    Expected {
-        is_simultaneous: true,
-        ..state(title, first)
-    }
+    Expected { is_simultaneous: true, ..state(title, first) }
 }
 
 /// Expects the earlier cause of a state.
 fn state(title: String, first: &[&str]) -> Expected {
-    Expected {
-        title,
-        first: first.iter().map(|text| (*text).to_owned()).collect(),
-        ..Expected::default()
-    }
+    Expected { title, first: first.iter().map(|text| (*text).to_owned()).collect(), ..Expected::default() }
 }
 
 /// Expects the same action on each of some nodes.
@@ -81,10 +74,7 @@ pub(crate) fn check_answer(sentence: &Sentence, card: &WhyCard) -> Result<(), St
         let causes: Vec<_> = causes.map(|cause| format!("{}: {}", cause.at, cause.text)).collect();
         (&answer.title, causes)
     });
-    Err(format!(
-        "“{}” at {} gets “{outcome}” and {said:?}, instead of {expected:?}",
-        sentence.claim, sentence.at
-    ))
+    Err(format!("“{}” at {} gets “{outcome}” and {said:?}, instead of {expected:?}", sentence.claim, sentence.at))
 }
 
 /// Returns the answers that fit a claim. One without a cause in the cluster has none.
@@ -110,24 +100,18 @@ fn expected(claim: &Claim) -> Vec<Expected> {
             ],
         ),
         C::NoMajority(_) => event("Why is there no majority?".to_owned(), &[&claim.to_string()]),
-        C::MajorityRule { .. } => event(
-            "Why is there no majority?".to_owned(),
-            &["New writes wait", "new writes wait"],
-        ),
-        C::LacksData { .. } => event(
-            "Why is there no leader?".to_owned(),
-            &[&story::Headline::LacksData.detail()],
-        ),
+        C::MajorityRule { .. } => {
+            event("Why is there no majority?".to_owned(), &["New writes wait", "new writes wait"])
+        }
+        C::LacksData { .. } => event("Why is there no leader?".to_owned(), &[&story::Headline::LacksData.detail()]),
         // The state of the cluster can have any cause.
         C::NoLeaderYet | C::VotesTooLate { .. } => state(String::new(), &[""]),
         C::Violated { .. } | C::Found(_) => state("Why this verdict?".to_owned(), &[""]),
 
         C::TimesOut { node, term: None, .. } => event(about(node), &[&format!("{node} asked for pre-votes.")]),
-        C::TimesOut {
-            node, term: Some(term), ..
+        C::TimesOut { node, term: Some(term), .. } | C::Stands { node, term, .. } | C::Competes { node, term } => {
+            event(about(node), &[&format!("started {term}")])
         }
-        | C::Stands { node, term, .. }
-        | C::Competes { node, term } => event(about(node), &[&format!("started {term}")]),
         C::RaisedTerm { node, term, .. } => state(about(node), &[&format!("started {term}"), "found it on its disk"]),
         C::KeptTerm { node, .. } => event(format!("Why does {node} not lead?"), &["pre-votes, and needs"]),
         C::Refuses { voter, candidate, why } => {
@@ -135,21 +119,14 @@ fn expected(claim: &Claim) -> Vec<Expected> {
                 Objection::HearsLeader => "it had just heard from the leader",
                 Objection::NewerLog => "its own log was newer",
             };
-            event(
-                format!("Why does {candidate} "),
-                &[&format!("{voter} said no to {candidate}: {why}")],
-            )
+            event(format!("Why does {candidate} "), &[&format!("{voter} said no to {candidate}: {why}")])
         }
-        C::Wins { leader, term, .. } | C::Elected { leader, term, .. } => event(
-            format!("Why does {leader} lead {term}?"),
-            &[&format!("{leader} won {term} ")],
-        ),
+        C::Wins { leader, term, .. } | C::Elected { leader, term, .. } => {
+            event(format!("Why does {leader} lead {term}?"), &[&format!("{leader} won {term} ")])
+        }
         C::GoesOn { leader, .. } | C::Undisturbed { leader, .. } => has_won(leader),
         C::Disturbed { node, old, leader } => Expected {
-            further: vec![
-                format!("A message of {node} had the newer"),
-                format!("so {old} entered"),
-            ],
+            further: vec![format!("A message of {node} had the newer"), format!("so {old} entered")],
             ..has_won(leader)
         },
         C::Loses { nodes } => state(format!("Why does {} not lead?", nodes[0]), &[&nodes[0].to_string()]),
@@ -167,36 +144,22 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         C::BreaksTie { node, .. } | C::Unapplied { node, .. } | C::ReadsStale { node, .. } => {
             state(about(node), &[&node.to_string()])
         }
-        C::Adds {
-            leader: node,
-            last: index,
-            ..
-        }
+        C::Adds { leader: node, last: index, .. }
         | C::Copies { node, last: index, .. }
         | C::SuccessorHas { node, index } => {
             state(format!("Why does {node} have entry {index}?"), &[&node.to_string()])
         }
         C::Forgets { node, index } => state(format!("Why does {node} lack entry {index}?"), &[&node.to_string()]),
         C::StillBelieves { node, .. } => event(format!("Why does {node} lead"), &["still believes"]),
-        C::Follows { node, leader } => event(
-            about(node),
-            &[&format!("A message of {leader} showed {node} who leads")],
-        ),
-        C::Confirmed { leader } => event(
-            about(leader),
-            &[&format!("{leader} answers only when a majority confirms")],
-        ),
+        C::Follows { node, leader } => event(about(node), &[&format!("A message of {leader} showed {node} who leads")]),
+        C::Confirmed { leader } => event(about(leader), &[&format!("{leader} answers only when a majority confirms")]),
 
-        C::Written { leader, index, .. } => state(
-            format!("Why does {leader} have entry {index}?"),
-            &[&format!("entry {index}")],
-        ),
+        C::Written { leader, index, .. } => {
+            state(format!("Why does {leader} have entry {index}?"), &[&format!("entry {index}")])
+        }
         C::LogEnds { node, index } => event(
             format!("Why does {node} lack entry {index}?"),
-            &[
-                &format!("{node} has not got entry {index}"),
-                &format!("The log of {node} ends"),
-            ],
+            &[&format!("{node} has not got entry {index}"), &format!("The log of {node} ends")],
         ),
         C::Drops { node, index } | C::Replaces { node, index } => {
             event(format!("Why did {node} overwrite "), &[&format!("entry {index},")])
@@ -213,10 +176,9 @@ fn expected(claim: &Claim) -> Vec<Expected> {
             format!("Why does {leader} know that entry {index} is committed?"),
             &[&format!("{leader} committed up to entry")],
         ),
-        C::Protects { node, index, .. } => state(
-            format!("Why does {node} know that entry {index} is committed?"),
-            &[&node.to_string()],
-        ),
+        C::Protects { node, index, .. } => {
+            state(format!("Why does {node} know that entry {index} is committed?"), &[&node.to_string()])
+        }
         C::CannotCommit { leader, index, .. } => event(
             format!("Why is entry {index} not committed on {leader}?"),
             &[
@@ -237,31 +199,19 @@ fn expected(claim: &Claim) -> Vec<Expected> {
         }
         C::Lost { leader, index } => Expected {
             outcome: format!("{leader} lacks a committed entry."),
-            ..event(
-                format!("Why does {leader} lack a committed entry?"),
-                &[&format!("committed at index {index}.")],
-            )
+            ..event(format!("Why does {leader} lack a committed entry?"), &[&format!("committed at index {index}.")])
         },
-        C::Learns { .. } | C::PlansLeave { .. } | C::BothMajorities { .. } | C::Members { .. } => Expected {
-            further: vec!["which lists the members".to_owned()],
-            ..state(" have entry ".to_owned(), &[""])
-        },
+        C::Learns { .. } | C::PlansLeave { .. } | C::BothMajorities { .. } | C::Members { .. } => {
+            Expected { further: vec!["which lists the members".to_owned()], ..state(" have entry ".to_owned(), &[""]) }
+        }
 
-        C::Done {
-            write, answer, nodes, ..
-        } => return of_effect(write, *answer, nodes[0]),
-        C::Answered {
-            operation,
-            result,
-            detour,
-            ..
-        } => of_result(operation, *result, *detour),
+        C::Done { write, answer, nodes, .. } => return of_effect(write, *answer, nodes[0]),
+        C::Answered { operation, result, detour, .. } => of_result(operation, *result, *detour),
         C::AnsweredMany { .. } => state("this call".to_owned(), &[" took ", "gave up"]),
         C::OnlyReads { operation } => state("this call".to_owned(), &[&name(operation)]),
-        C::Waits { operation, .. } | C::Stranded { operation, .. } | C::InLine { first: operation, .. } => event(
-            "Why has this call no answer?".to_owned(),
-            &[&format!("{} has had no answer", name(operation))],
-        ),
+        C::Waits { operation, .. } | C::Stranded { operation, .. } | C::InLine { first: operation, .. } => {
+            event("Why has this call no answer?".to_owned(), &[&format!("{} has had no answer", name(operation))])
+        }
 
         C::Start { .. }
         | C::CutOff { .. }
@@ -297,10 +247,9 @@ fn of_effect(write: &Write, answer: Answer, node: NodeId) -> Vec<Expected> {
             format!("Why is item {item} on {node}?"),
             &[&format!("{item} joined the queue of {node}"), "snapshot"],
         ),
-        (_, Answer::Item(item)) => state(
-            format!("Why is item {item} not on {node}?"),
-            &[&format!("a pop that took {item}."), "snapshot"],
-        ),
+        (_, Answer::Item(item)) => {
+            state(format!("Why is item {item} not on {node}?"), &[&format!("a pop that took {item}."), "snapshot"])
+        }
         _ => return vec![call],
     };
     vec![effect, call]

@@ -38,10 +38,7 @@ fn run_with_old_leader() -> Vec<Vec<NodeSegment>> {
         (7, submit("push 1 7")),
         (20, UserAction::SetPaused(NodeId(3), true)),
     ];
-    let settings = netem::LinkSettings {
-        cut: true,
-        ..netem::LinkSettings::PERFECT
-    };
+    let settings = netem::LinkSettings { cut: true, ..netem::LinkSettings::PERFECT };
     for (from, to) in [(1, 2), (2, 1), (1, 3), (3, 1)].map(|(from, to)| (NodeId(from), NodeId(to))) {
         actions.push((6, UserAction::SetLink { from, to, settings }));
     }
@@ -68,12 +65,7 @@ impl Asker {
     }
 
     fn at(tab: Tab, run: String) -> Asker {
-        Asker {
-            tab,
-            run,
-            kinds: BTreeSet::new(),
-            errors: Vec::new(),
-        }
+        Asker { tab, run, kinds: BTreeSet::new(), errors: Vec::new() }
     }
 
     fn look_at(&mut self, at: Instant) {
@@ -139,12 +131,7 @@ struct Click {
 }
 
 fn click(kind: &str, question: String, title: String, answer: &str) -> Click {
-    Click {
-        kind: kind.to_owned(),
-        question,
-        title,
-        answer: answer.to_owned(),
-    }
+    Click { kind: kind.to_owned(), question, title, answer: answer.to_owned() }
 }
 
 fn on_headline(cluster: &Cluster) -> Click {
@@ -210,13 +197,7 @@ fn on_items(cluster: &Cluster) -> Vec<Click> {
     };
     let drawn = |queue| {
         let all = queue_items::items(queue, 3).into_iter();
-        all.filter_map(|shown| {
-            if let Shown::Item(item) = shown {
-                Some(item)
-            } else {
-                None
-            }
-        })
+        all.filter_map(|shown| if let Shown::Item(item) = shown { Some(item) } else { None })
     };
     let mut clicks = Vec::new();
     for item in drawn(queue) {
@@ -229,28 +210,15 @@ fn on_items(cluster: &Cluster) -> Vec<Click> {
     }
     for node in cluster.nodes().filter(|node| !node.is_removed()) {
         let (id, about) = (node.id, |item| why::of_item(item, queue.qid, Some(node.id)));
-        let own = node
-            .queues
-            .queues
-            .iter()
-            .find(|own| own.qid == queue.qid && node.is_up());
+        let own = node.queues.queues.iter().find(|own| own.qid == queue.qid && node.is_up());
         for item in own.into_iter().flat_map(drawn) {
             clicks.push(click("copy", about(item), format!("Why is item {item} on {id}?"), ""));
         }
         // The free space of a row asks about the newest item.
         let lacks = |item: &&i64| own.is_none_or(|own| own.size == own.items.len() as u64 && !own.items.contains(item));
         if let Some(&item) = queue.items.last().filter(lacks) {
-            let (kind, answer) = if node.is_up() {
-                ("no copy", "")
-            } else {
-                ("no queues", "has crashed")
-            };
-            clicks.push(click(
-                kind,
-                about(item),
-                format!("Why is item {item} not on {id}?"),
-                answer,
-            ));
+            let (kind, answer) = if node.is_up() { ("no copy", "") } else { ("no queues", "has crashed") };
+            clicks.push(click(kind, about(item), format!("Why is item {item} not on {id}?"), answer));
         }
     }
     clicks
@@ -262,9 +230,7 @@ fn every_drawn_value_gets_an_answer_that_agrees_with_it() {
     for tenth in sweep::sample(3, 2..24) {
         asker.ask_stage(Instant(tenth * 100_000 + 50_000), true);
     }
-    let Asker {
-        mut kinds, mut errors, ..
-    } = asker;
+    let Asker { mut kinds, mut errors, .. } = asker;
     for seed in 0..sweep::size(1, 6) {
         let mut asker = Asker::of(&with_faults(seed));
         let told: ToldRun = codec::decode(&asker.tab.story.take().unwrap()).unwrap();
@@ -276,12 +242,7 @@ fn every_drawn_value_gets_an_answer_that_agrees_with_it() {
         kinds.append(&mut asker.kinds);
         errors.append(&mut asker.errors);
     }
-    assert!(
-        errors.is_empty(),
-        "{} answers differ:\n{}\n{kinds:?}",
-        errors.len(),
-        errors.join("\n")
-    );
+    assert!(errors.is_empty(), "{} answers differ:\n{}\n{kinds:?}", errors.len(), errors.join("\n"));
     let expected = [
         "a leader",
         "out of reach",
@@ -300,10 +261,7 @@ fn every_drawn_value_gets_an_answer_that_agrees_with_it() {
         "Committed",
     ];
     let missing: Vec<_> = expected.iter().filter(|kind| !kinds.contains(**kind)).collect();
-    assert!(
-        missing.is_empty() || !sweep::is_deep(),
-        "{missing:?} are not in {kinds:?}"
-    );
+    assert!(missing.is_empty() || !sweep::is_deep(), "{missing:?} are not in {kinds:?}");
 }
 
 #[test]
@@ -355,21 +313,9 @@ fn report(cluster: &mut Cluster, node: &node::Node) {
         cluster.starting(id, node.boot_number());
         cluster.booted(id, Storage::Opfs, recovery);
     }
-    let log = Some(LogPatch {
-        from: status.snapshot_index.next(),
-        entries: node.view().log.to_vec(),
-    });
+    let log = Some(LogPatch { from: status.snapshot_index.next(), entries: node.view().log.to_vec() });
     let (now, events, queues) = (node.now(), Vec::new(), None);
-    cluster.report(
-        id,
-        Report {
-            now,
-            status,
-            events,
-            log,
-            queues,
-        },
-    );
+    cluster.report(id, Report { now, status, events, log, queues });
 }
 
 #[test]
@@ -395,14 +341,7 @@ fn a_crashed_or_restarted_node_has_the_same_entries_filled_in_the_present_and_in
     while tape.replay_next(&mut Vec::new()).is_some() || tape.skip_awaited_node() {}
     let filled = |cluster: &Cluster| -> Vec<Vec<LogIndex>> {
         let rows = log_table(cluster, 1_000, Detail::Plain).rows.into_iter();
-        rows.map(|row| {
-            row.cells
-                .iter()
-                .filter(|cell| cell.is_committed)
-                .map(|cell| cell.index)
-                .collect()
-        })
-        .collect()
+        rows.map(|row| row.cells.iter().filter(|cell| cell.is_committed).map(|cell| cell.index).collect()).collect()
     };
     for tenth in 1..20 {
         // This is just before the actions of the tenth.
@@ -418,9 +357,6 @@ fn a_crashed_or_restarted_node_has_the_same_entries_filled_in_the_present_and_in
         let [then, now] = [tab.cluster(), &present].map(|cluster| cluster.node(follower).unwrap());
         assert_eq!(then.last_committed(), now.last_committed(), "{at}");
         assert!(tenth < 7 || now.last_committed() >= LogIndex(4), "{at}");
-        assert!(
-            now.is_up() || filled(&present)[1].is_empty(),
-            "a crash erases the commit index: {at}"
-        );
+        assert!(now.is_up() || filled(&present)[1].is_empty(), "a crash erases the commit index: {at}");
     }
 }

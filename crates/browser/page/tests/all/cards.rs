@@ -41,10 +41,7 @@ fn run_with_faults(seed: u64) -> (Tab, ToldRun) {
 pub(crate) fn told_run(scenario: &sim::Scenario) -> (Tab, ToldRun) {
     let mut tab = Tab::new();
     tab.send(ToRecorder::Do(Request::SendStories(true)));
-    tab.send(ToRecorder::OpenFile {
-        name: "seed.ftq".to_owned(),
-        bytes: sim::file::write(scenario).unwrap(),
-    });
+    tab.send(ToRecorder::OpenFile { name: "seed.ftq".to_owned(), bytes: sim::file::write(scenario).unwrap() });
     let told = codec::decode(&tab.story.take().unwrap()).unwrap();
     (tab, told)
 }
@@ -104,36 +101,22 @@ struct Review {
 
 impl Review {
     fn require(&mut self, is_so: bool, what: impl FnOnce() -> String) {
-        self.errors
-            .extend((!is_so).then(|| format!("{}: {}", self.run, what())));
+        self.errors.extend((!is_so).then(|| format!("{}: {}", self.run, what())));
     }
 
     fn rule(&mut self, rule: &RuleUse) {
         let fails = rule.checks.iter().any(|check| !check.holds);
         // The card of an edited line shows that line beside Raft's, and says that the edit has overruled a check.
         let is_changed = !rule.rules_off.is_empty() || !rule.edited_lines.is_empty();
-        self.require(fails == rule.is_refusal || is_changed, || {
-            format!("the checks contradict {rule:?}")
-        });
-        self.require(rule.code.len() + rule.edited_lines.len() > 0, || {
-            format!("no code for {rule:?}")
-        });
+        self.require(fails == rule.is_refusal || is_changed, || format!("the checks contradict {rule:?}"));
+        self.require(rule.code.len() + rule.edited_lines.len() > 0, || format!("no code for {rule:?}"));
         for check in &rule.checks {
-            self.require(check.values.is_empty() == check.question.is_empty(), || {
-                format!("{check:?} cannot be asked")
-            });
+            self.require(check.values.is_empty() == check.question.is_empty(), || format!("{check:?} cannot be asked"));
         }
         for code in &rule.code {
-            let excerpt = Excerpt::find_all(&EXCERPTS, &code.name)
-                .into_iter()
-                .next()
-                .expect(&code.name);
+            let excerpt = Excerpt::find_all(&EXCERPTS, &code.name).into_iter().next().expect(&code.name);
             let lines = with_values(&excerpt, &code.values);
-            let placed = lines
-                .iter()
-                .flat_map(|line| &line.pieces)
-                .filter(|(_, value)| value.is_some())
-                .count();
+            let placed = lines.iter().flat_map(|line| &line.pieces).filter(|(_, value)| value.is_some()).count();
             if self.shown.insert(code.name.clone()) {
                 let source = std::fs::read_to_string(root().join(&excerpt.file)).unwrap();
                 for line in &lines {
@@ -141,15 +124,11 @@ impl Review {
                     assert_eq!(source.lines().nth(line.number - 1).unwrap().trim(), text);
                 }
             }
-            self.require(placed == code.values.len(), || {
-                format!("{} lacks an expression", code.name)
-            });
+            self.require(placed == code.values.len(), || format!("{} lacks an expression", code.name));
 
             for value in &code.values {
                 let is_setting = value.expression.contains(".rules.") || value.expression.contains(".features.");
-                self.require(value.question.is_empty() == is_setting, || {
-                    format!("{value:?} cannot be asked")
-                });
+                self.require(value.question.is_empty() == is_setting, || format!("{value:?} cannot be asked"));
             }
 
             // The code, computed with the shown values, must give the decision.
@@ -180,9 +159,7 @@ impl Review {
                 "commit-term" => value("term") != value("self.hard_state.term"),
                 _ => continue,
             };
-            self.require(refuses == rule.is_refusal || is_changed, || {
-                format!("the code contradicts {rule:?}")
-            });
+            self.require(refuses == rule.is_refusal || is_changed, || format!("the code contradicts {rule:?}"));
         }
     }
 
@@ -194,32 +171,17 @@ impl Review {
         }
         let rules = card.rules;
         rules.iter().for_each(|rule| self.rule(rule));
-        for check in rules
-            .iter()
-            .flat_map(|rule| &rule.checks)
-            .filter(|it| !it.question.is_empty())
-        {
-            let answer = tab.card(&CardRequest::Why {
-                question: Some(check.question.clone()),
-                sentence: None,
-            });
+        for check in rules.iter().flat_map(|rule| &rule.checks).filter(|it| !it.question.is_empty()) {
+            let answer = tab.card(&CardRequest::Why { question: Some(check.question.clone()), sentence: None });
             let title = answer.map(|bytes| codec::decode::<WhyCard>(&bytes).unwrap().explanation.unwrap().title);
             // The step may have raised the term, but the answer is about the shown one.
-            let term = check
-                .values
-                .split_once("currentTerm ")
-                .filter(|_| check.question.contains(", term of"));
+            let term = check.values.split_once("currentTerm ").filter(|_| check.question.contains(", term of"));
             let is_right = |title: &String| term.is_none_or(|(_, term)| title.contains(&format!("term {term}")));
-            self.require(title.as_ref().is_ok_and(is_right), || {
-                format!("{check:?} gets {title:?}")
-            });
+            self.require(title.as_ref().is_ok_and(is_right), || format!("{check:?} gets {title:?}"));
         }
         let values = rules.iter().flat_map(|rule| &rule.code).flat_map(|code| &code.values);
         for value in values.filter(|it| !it.question.is_empty()) {
-            let answer = tab.card(&CardRequest::Why {
-                question: Some(value.question.clone()),
-                sentence: None,
-            });
+            let answer = tab.card(&CardRequest::Why { question: Some(value.question.clone()), sentence: None });
             self.require(answer.is_ok(), || format!("{value:?} gets {answer:?}"));
         }
         let expected = match &sentence.claim {
@@ -230,10 +192,7 @@ impl Review {
             C::KeptTerm { node, .. } => format!("{node} asks for pre-votes"),
             C::Refuses { voter, candidate, .. } => format!("{voter} says no to {candidate}."),
             C::Wins { leader, .. } | C::Elected { leader, .. } => format!("{leader} becomes leader."),
-            C::StepsDown {
-                node,
-                newer: Some(term),
-            } => format!("{node} enters {term} "),
+            C::StepsDown { node, newer: Some(term) } => format!("{node} enters {term} "),
             C::Follows { node, leader } => format!("{node} follows {leader}."),
             C::LogEnds { node, .. } | C::Differs { node, .. } => format!("{node} refuses"),
             C::Drops { node, .. } | C::Overwrites { node, .. } => format!("{node} drops"),
@@ -259,37 +218,17 @@ impl Review {
             _ => return,
         };
         let outcome = rules.first().map(|rule| &rule.outcome);
-        self.require(outcome.is_some_and(|it| it.contains(&expected)), || {
-            format!("{sentence:?} gets {outcome:?}")
-        });
-        if matches!(
-            sentence.claim,
-            C::Written { is_sent: true, .. }
-                | C::Wins {
-                    votes: Some((2.., _)),
-                    ..
-                }
-        ) {
-            self.require(message_of(sentence, &told.lanes).is_some(), || {
-                format!("{sentence:?} has no message")
-            });
+        self.require(outcome.is_some_and(|it| it.contains(&expected)), || format!("{sentence:?} gets {outcome:?}"));
+        if matches!(sentence.claim, C::Written { is_sent: true, .. } | C::Wins { votes: Some((2.., _)), .. }) {
+            self.require(message_of(sentence, &told.lanes).is_some(), || format!("{sentence:?} has no message"));
         }
     }
 
     #[track_caller]
     fn end(self, expected: &str) {
-        assert!(
-            self.errors.is_empty(),
-            "{} errors:\n{}",
-            self.errors.len(),
-            Vec::from_iter(self.errors).join("\n")
-        );
+        assert!(self.errors.is_empty(), "{} errors:\n{}", self.errors.len(), Vec::from_iter(self.errors).join("\n"));
         let missing: Vec<_> = expected.split(' ').filter(|name| !self.shown.contains(*name)).collect();
-        assert!(
-            missing.is_empty() || !sweep::is_deep(),
-            "{missing:?} are not in {:?}",
-            self.shown
-        );
+        assert!(missing.is_empty() || !sweep::is_deep(), "{missing:?} are not in {:?}", self.shown);
     }
 }
 
@@ -307,9 +246,8 @@ fn each_told_decision_of_a_run_with_faults_has_its_rule() {
 #[test]
 fn each_told_decision_of_the_lessons_has_its_rule() {
     let files = std::fs::read_dir(root().join("www/texts/en/lessons")).unwrap();
-    let names: BTreeSet<String> = files
-        .map(|file| file.unwrap().path().file_stem().unwrap().display().to_string())
-        .collect();
+    let names: BTreeSet<String> =
+        files.map(|file| file.unwrap().path().file_stem().unwrap().display().to_string()).collect();
     let mut review = Review::default();
     for name in sweep::sample(30, names) {
         let mut seen = Vec::new();
@@ -338,29 +276,18 @@ fn a_copy_of_the_receiver_does_with_a_message_what_the_receiver_then_does() {
             &with_faults(seed),
             |_| true,
             |event| {
-                if let RunEventKind::Reported {
-                    node,
-                    event: NodeEvent::Received { .. },
-                } = event.what
-                {
+                if let RunEventKind::Reported { node, event: NodeEvent::Received { .. } } = event.what {
                     *arrivals.entry((node, event.at)).or_insert(0) += 1;
                 }
             },
         );
-        for flight in told
-            .lanes
-            .messages()
-            .filter(|it| it.sent < it.ends && it.ends < told.until)
-            .step_by(sweep::size(15, 3))
+        for flight in
+            told.lanes.messages().filter(|it| it.sent < it.ends && it.ends < told.until).step_by(sweep::size(15, 3))
         {
             let before = message_card(&mut tab, flight, Instant(flight.ends.0 - 1));
             let is_alone = arrivals.get(&(flight.to, flight.ends)) == Some(&1);
             let after = message_card(&mut tab, flight, flight.ends);
-            before
-                .effects
-                .iter()
-                .chain(&after.effects)
-                .for_each(|rule| review.rule(rule));
+            before.effects.iter().chain(&after.effects).for_each(|rule| review.rule(rule));
             assert_eq!(before.fields, after.fields);
             assert!(!after.effects.is_empty() || !after.remark.is_empty());
             if after.has_arrived && !before.has_arrived && is_alone {
@@ -389,9 +316,7 @@ fn figure_8_is_counted_to_a_majority_and_held_by_the_term() {
         else {
             return;
         };
-        let Counted::Confirmations(index) = drawn.what else {
-            panic!("{drawn:?}")
-        };
+        let Counted::Confirmations(index) = drawn.what else { panic!("{drawn:?}") };
         assert_eq!(index.0, 2);
         let question = why::of_entry(leader, index);
         let rule = rules(tab, Some(question), None).remove(0);
@@ -399,10 +324,7 @@ fn figure_8_is_counted_to_a_majority_and_held_by_the_term() {
             (rule.source.place(), &*rule.code[0].name, drawn.is_decided),
             ("§5.4.2, figure 8", "commit-term", false)
         );
-        assert_eq!(
-            rule.checks.iter().map(|check| check.holds).collect::<Vec<_>>(),
-            [true, false]
-        );
+        assert_eq!(rule.checks.iter().map(|check| check.holds).collect::<Vec<_>>(), [true, false]);
         held += 1;
     });
     assert!(held > 0);
@@ -414,35 +336,18 @@ fn the_number_in_a_sentence_can_be_counted_and_its_last_slot_is_the_deciding_ans
     for name in ["103-when-the-leader-fails", "206-push-to-three-disks"] {
         each_step(name, |tab, told| {
             for sentence in sentences(&told) {
-                let (Claim::Wins {
-                    leader,
-                    votes: Some((copies, all)),
-                    ..
-                }
-                | Claim::Committed {
-                    leader, copies, all, ..
-                }) = sentence.claim
+                let (Claim::Wins { leader, votes: Some((copies, all)), .. }
+                | Claim::Committed { leader, copies, all, .. }) = sentence.claim
                 else {
                     continue;
                 };
                 look_at(tab, sentence.at);
-                let drawn = count(
-                    tab.cluster(),
-                    tab.cluster().node(leader).unwrap(),
-                    Some(&sentence.claim),
-                    Some(&told.lanes),
-                )
-                .unwrap();
+                let drawn =
+                    count(tab.cluster(), tab.cluster().node(leader).unwrap(), Some(&sentence.claim), Some(&told.lanes))
+                        .unwrap();
                 let row = &drawn.rows[0];
-                assert_eq!(
-                    (drawn.is_decided, row.filled.len(), row.all),
-                    (true, copies, all),
-                    "{sentence:?}"
-                );
-                assert_eq!(
-                    row.filled[row.needed - 1],
-                    message_of(sentence, &told.lanes).unwrap().id.from
-                );
+                assert_eq!((drawn.is_decided, row.filled.len(), row.all), (true, copies, all), "{sentence:?}");
+                assert_eq!(row.filled[row.needed - 1], message_of(sentence, &told.lanes).unwrap().id.from);
                 kinds.insert(drawn.what == Counted::Votes);
             }
         });
@@ -453,11 +358,7 @@ fn the_number_in_a_sentence_can_be_counted_and_its_last_slot_is_the_deciding_ans
 #[test]
 fn a_crash_of_all_nodes_leaves_the_disks_and_every_value_can_be_asked() {
     let mut actions = vec![(2, submit("create_queue 7")), (4, submit("push 1 42"))];
-    actions.extend(
-        LIVE_NODES
-            .into_iter()
-            .flat_map(|id| [(8, UserAction::Crash(id)), (10, UserAction::Start(id))]),
-    );
+    actions.extend(LIVE_NODES.into_iter().flat_map(|id| [(8, UserAction::Crash(id)), (10, UserAction::Start(id))]));
     let (mut tab, mut review) = (Tab::watching(&live_run(30, &actions), 0), Review::default());
     let [running, down, started, rebuilt] = [750_000, 950_000, 1_020_000, 2_800_000].map(Instant).map(|at| {
         look_at(&mut tab, at);
@@ -465,15 +366,11 @@ fn a_crash_of_all_nodes_leaves_the_disks_and_every_value_can_be_asked() {
         let status = node.status.as_ref().unwrap();
         let (disk, memory) = (on_disk(node, status), in_memory(node, status, at));
         let further = Vec::from_iter(
-            details(node, status)
-                .iter()
-                .filter_map(|(name, _)| question_of_detail(name, node.id, status)),
+            details(node, status).iter().filter_map(|(name, _)| question_of_detail(name, node.id, status)),
         );
         assert_eq!(further.len(), if node.is_up() { 3 } else { 1 });
         for question in disk.iter().chain(&memory).map(|field| &field.question).chain(&further) {
-            rules(&mut tab, Some(question.clone()), None)
-                .iter()
-                .for_each(|rule| review.rule(rule));
+            rules(&mut tab, Some(question.clone()), None).iter().for_each(|rule| review.rule(rule));
         }
         let has_queue = memory.iter().any(|field| field.value == "[42]");
         assert_eq!(has_queue, !are_only_on_disks(tab.cluster()), "{at}");

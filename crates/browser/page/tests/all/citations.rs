@@ -37,9 +37,7 @@ fn cards_of_run(seed: u64, node_rules: Rules) -> (Vec<RuleUse>, Vec<MessageCard>
     let mut scenario = with_faults(seed);
     scenario.settings.rules = node_rules;
     let (mut tab, told) = told_run(&scenario);
-    let mut uses: Vec<RuleUse> = sentences(&told)
-        .flat_map(|it| rules(&mut tab, None, Some(it)))
-        .collect();
+    let mut uses: Vec<RuleUse> = sentences(&told).flat_map(|it| rules(&mut tab, None, Some(it))).collect();
     // Heartbeats would crowd out the rare kinds.
     let mut seen = Vec::new();
     let messages = told.lanes.messages().filter(|it| {
@@ -68,20 +66,10 @@ fn the_additions_of_ftqueue_say_so() {
 
     let reason = IgnoreReason::ContradictsCommitted { index: LogIndex(1) };
     for event in [
-        Event::Ignored {
-            from: NodeId(1),
-            reason,
-        },
-        Event::BecameFollower {
-            term: Term(1),
-            leader: None,
-            reason: FollowReason::Rejoins,
-        },
+        Event::Ignored { from: NodeId(1), reason },
+        Event::BecameFollower { term: Term(1), leader: None, reason: FollowReason::Rejoins },
         Event::Leadership(LeadershipEvent::HeartbeatUnanswered),
-        Event::Leadership(LeadershipEvent::TimeoutsStretched {
-            tenths: 20,
-            cause: None,
-        }),
+        Event::Leadership(LeadershipEvent::TimeoutsStretched { tenths: 20, cause: None }),
         Event::Membership(MembershipEvent::RejoinStarted),
     ] {
         assert_eq!(event.source().to_string(), "added by FTQueue", "{event}");
@@ -92,9 +80,7 @@ fn the_additions_of_ftqueue_say_so() {
 fn the_tables_of_the_manual_give_each_switch_its_source() {
     let (rules, ablations) = (read("docs/reference/rules.md"), read("docs/reference/ablations.md"));
     let row = |table: &str, name: &str| {
-        let row = table
-            .lines()
-            .find(|line| line.starts_with('|') && line.contains(&format!("`{name}`")));
+        let row = table.lines().find(|line| line.starts_with('|') && line.contains(&format!("`{name}`")));
         row.map(str::to_owned)
     };
     let features = Feature::ALL.iter().map(|it| (it.name(), it.source()));
@@ -127,34 +113,18 @@ fn a_field_cites_a_figure_of_the_paper_only_if_the_figure_has_it() {
             }
         }
     }
-    assert!(
-        others.contains(&("matchIndex".to_owned(), "dissertation B.2".to_owned())),
-        "{others:?}"
-    );
+    assert!(others.contains(&("matchIndex".to_owned(), "dissertation B.2".to_owned())), "{others:?}");
 }
 
 #[test]
 fn the_rule_of_a_card_has_one_source_and_ours_are_not_called_raft() {
     let mut sources = BTreeMap::new();
     for card in (0..sweep::size(6, 24)).flat_map(|seed| cards_of_run(seed, Rules::default()).0) {
-        assert_eq!(
-            *sources.entry(card.rule.clone()).or_insert(card.source),
-            card.source,
-            "{card:?}"
-        );
-        let is_ours = [
-            "without its disk",
-            "measures long delays",
-            "ignores a leader",
-            "checks a change",
-        ]
-        .iter()
-        .any(|words| card.rule.contains(words));
-        assert_eq!(
-            card.in_general().scope(),
-            if is_ours { "In FTQueue:" } else { "In Raft:" },
-            "{card:?}"
-        );
+        assert_eq!(*sources.entry(card.rule.clone()).or_insert(card.source), card.source, "{card:?}");
+        let is_ours = ["without its disk", "measures long delays", "ignores a leader", "checks a change"]
+            .iter()
+            .any(|words| card.rule.contains(words));
+        assert_eq!(card.in_general().scope(), if is_ours { "In FTQueue:" } else { "In Raft:" }, "{card:?}");
         assert_eq!(card.in_general().reservation(), None);
     }
     assert!(sources.values().any(|it| *it == Source::FtQueue), "{sources:#?}");
@@ -165,16 +135,10 @@ fn a_card_asserts_no_rule_that_is_switched_off() {
     let named = NEED_THEIR_RULE.map(|it| it.0);
     let off = BTreeSet::from_iter(named.into_iter().chain(sweep::sample(10, Rule::ALL.iter().copied())));
     let (mut false_texts, mut read) = (Vec::new(), 0);
-    for (rule, seed) in off
-        .into_iter()
-        .flat_map(|rule| (1..=sweep::size(1, 3)).map(move |seed| (rule, seed)))
-    {
+    for (rule, seed) in off.into_iter().flat_map(|rule| (1..=sweep::size(1, 3)).map(move |seed| (rule, seed))) {
         for card in cards_of_run(seed, Rules::without(rule)).0 {
             let title = trace::rules::title(rule);
-            assert!(
-                card.in_general().reservation().is_some_and(|it| it.contains(title)),
-                "{card:?}"
-            );
+            assert!(card.in_general().reservation().is_some_and(|it| it.contains(title)), "{card:?}");
             let held = card.checks.iter().filter(|it| it.holds);
             for text in held.clone().map(|it| &it.text).chain([&card.outcome]) {
                 let needs_rule = NEED_THEIR_RULE.iter().any(|it| it.0 == rule && text.contains(it.1));
@@ -194,11 +158,7 @@ fn a_card_asserts_no_rule_that_is_switched_off() {
         }
     }
     let kinds = BTreeSet::from_iter(&false_texts);
-    assert!(
-        read > 0 && kinds.is_empty(),
-        "{} of {read} are false: {kinds:#?}",
-        false_texts.len()
-    );
+    assert!(read > 0 && kinds.is_empty(), "{} of {read} are false: {kinds:#?}", false_texts.len());
 }
 
 #[test]

@@ -78,12 +78,8 @@ fn every_claim_is_true_at_every_instant_of_every_card() {
 fn check_seeds(seeds: std::ops::Range<u64>) {
     let mut findings = Findings::default();
     for seed in sweep::sample(50, seeds) {
-        let options = ScenarioOptions {
-            seconds: Some(4),
-            rate: Some(10),
-            every_fault: true,
-            ..ScenarioOptions::default()
-        };
+        let options =
+            ScenarioOptions { seconds: Some(4), rate: Some(10), every_fault: true, ..ScenarioOptions::default() };
         let mut settings = Settings::drawn(seed, options);
         // These runs are short, so their faults must follow each other quickly.
         settings.fault_interval = settings.fault_interval.min(Duration::from_millis(400));
@@ -131,16 +127,12 @@ fn every_claim_is_true_while_a_person_cuts_crashes_and_pauses_at_random() {
             rules,
             ..usual.clone()
         };
-        let mut actions: Vec<_> = (setup.members().into_iter())
-            .map(|id| (Instant(0), UserAction::Start(id)))
-            .collect();
+        let mut actions: Vec<_> = (setup.members().into_iter()).map(|id| (Instant(0), UserAction::Start(id))).collect();
         let create = Write::CreateQueue { label: Label(7) };
         actions.push((Instant(0), UserAction::Submit(Operation::Write(create))));
         let mut state = seed;
         let mut draw = |below: u8| {
-            state = state
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1_442_695_040_888_963_407);
+            state = state.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
             ((state >> 33) % u64::from(below)) as u8
         };
         let mut at = Instant(400_000);
@@ -151,10 +143,7 @@ fn every_claim_is_true_while_a_person_cuts_crashes_and_pauses_at_random() {
             let link = |from, to, cut| UserAction::SetLink {
                 from,
                 to,
-                settings: LinkSettings {
-                    cut,
-                    ..LinkSettings::default()
-                },
+                settings: LinkSettings { cut, ..LinkSettings::default() },
             };
             let next: Vec<UserAction> = match kind {
                 0 => vec![UserAction::Crash(node)],
@@ -162,28 +151,13 @@ fn every_claim_is_true_while_a_person_cuts_crashes_and_pauses_at_random() {
                 4 => vec![UserAction::SetPaused(node, true)],
                 5 => peers.map(|peer| link(node, peer, true)).collect(),
                 6..=8 => peers.map(|peer| link(node, peer, false)).collect(),
-                _ => vec![UserAction::Submit(Operation::Write(Write::Push {
-                    qid: QueueId(1),
-                    item,
-                }))],
+                _ => vec![UserAction::Submit(Operation::Write(Write::Push { qid: QueueId(1), item }))],
             };
             actions.extend(next.into_iter().map(|action| (at, action)));
         }
-        watch::script(
-            &format!("person {seed} without {:?}", rules.ablated()),
-            &setup,
-            &actions,
-            at,
-            &mut findings,
-        );
+        watch::script(&format!("person {seed} without {:?}", rules.ablated()), &setup, &actions, at, &mut findings);
     }
-    findings.conclude_sweep(&[
-        "Split",
-        "LeaderStalls",
-        "LeaderLacksMajority",
-        "MayFinish",
-        "NothingNew",
-    ]);
+    findings.conclude_sweep(&["Split", "LeaderStalls", "LeaderLacksMajority", "MayFinish", "NothingNew"]);
 }
 
 /// Each way in which a leader can be out of reach has its own words.
@@ -192,10 +166,7 @@ fn the_headline_says_in_which_direction_a_leader_is_cut_off() {
     for (fault, lack) in [
         ("cut from node 1 to all", "Unheard"),
         ("cut from all to node 1", "HearsTooFew"),
-        (
-            "cut from node 1 to node 2, 3\ndo: cut from node 4, 5 to node 1",
-            "OneWay",
-        ),
+        ("cut from node 1 to node 2, 3\ndo: cut from node 4, 5 to node 1", "OneWay"),
         ("pause node 1", "Stalls"),
     ] {
         let card = format!(

@@ -47,21 +47,9 @@ fn chroma(colour: Colour) -> Colour {
 
 /// Returns what a person with deuteranopia sees (Machado, Oliveira and Fernandes, 2009), in Oklab.
 fn with_deuteranopia(colour: Colour) -> Colour {
-    const SEEN: [[f64; 3]; 3] = [
-        [0.3673, 0.8606, -0.2280],
-        [0.2801, 0.6725, 0.0474],
-        [-0.0118, 0.0429, 0.9689],
-    ];
-    const CONES: [[f64; 3]; 3] = [
-        [0.4122, 0.5363, 0.0514],
-        [0.2119, 0.6807, 0.1074],
-        [0.0883, 0.2817, 0.6300],
-    ];
-    const OKLAB: [[f64; 3]; 3] = [
-        [0.2105, 0.7936, -0.0041],
-        [1.9780, -2.4286, 0.4506],
-        [0.0259, 0.7828, -0.8087],
-    ];
+    const SEEN: [[f64; 3]; 3] = [[0.3673, 0.8606, -0.2280], [0.2801, 0.6725, 0.0474], [-0.0118, 0.0429, 0.9689]];
+    const CONES: [[f64; 3]; 3] = [[0.4122, 0.5363, 0.0514], [0.2119, 0.6807, 0.1074], [0.0883, 0.2817, 0.6300]];
+    const OKLAB: [[f64; 3]; 3] = [[0.2105, 0.7936, -0.0041], [1.9780, -2.4286, 0.4506], [0.0259, 0.7828, -0.8087]];
     let seen = SEEN.map(|row| weighted(row, linear(colour)).clamp(0.0, 1.0));
     let cones = CONES.map(|row| weighted(row, seen).cbrt());
     OKLAB.map(|row| weighted(row, cones))
@@ -74,9 +62,7 @@ fn alike(others: &[(&str, [Colour; 2])], see: fn(Colour) -> Colour, apart_min: f
     for (position, (term, colours)) in terms.iter().enumerate() {
         for (other, other_colours) in terms[position + 1..].iter().chain(others) {
             for (one, another) in colours.map(see).into_iter().zip(other_colours.map(see)) {
-                let distance = (one[0] - another[0])
-                    .hypot(one[1] - another[1])
-                    .hypot(one[2] - another[2]);
+                let distance = (one[0] - another[0]).hypot(one[1] - another[1]).hypot(one[2] - another[2]);
                 alike.extend((distance < apart_min).then(|| format!("{term} and {other}: {distance:.3}")));
             }
         }

@@ -47,10 +47,7 @@ pub(crate) fn play(tab: &mut Tab, moves: &[&str]) -> Option<Harm> {
         let links = |cut: bool| {
             let (near, all) = (Vec::from_iter(ids()), || (1..=5).map(NodeId));
             let pairs = all().flat_map(|from| all().map(move |to| (from, to)));
-            let settings = netem::LinkSettings {
-                cut,
-                ..Default::default()
-            };
+            let settings = netem::LinkSettings { cut, ..Default::default() };
             let across = pairs.filter(|(from, to)| near.contains(from) != near.contains(to));
             Vec::from_iter(across.map(|(from, to)| UserAction::SetLink { from, to, settings }))
         };
@@ -66,10 +63,7 @@ pub(crate) fn play(tab: &mut Tab, moves: &[&str]) -> Option<Harm> {
                 LearnRequest::Move(vec![UserAction::Simulate(call)])
             }
         };
-        assert!(
-            dare(tab).harm.is_none() || line.ends_with("pop 1"),
-            "won before “{line}”"
-        );
+        assert!(dare(tab).harm.is_none() || line.ends_with("pop 1"), "won before “{line}”");
         learn(tab, request);
     }
     dare(tab).harm
@@ -77,49 +71,31 @@ pub(crate) fn play(tab: &mut Tab, moves: &[&str]) -> Option<Harm> {
 
 /// Returns what the two sides of the comparison say at each step.
 pub(crate) fn steps(pair: &Pair, change: Change) -> [Vec<String>; 2] {
-    let said = |(claim, _): &(Option<Claim>, _)| {
-        claim
-            .as_ref()
-            .map_or_else(|| change.sentence().unwrap(), Claim::to_string)
-    };
+    let said =
+        |(claim, _): &(Option<Claim>, _)| claim.as_ref().map_or_else(|| change.sentence().unwrap(), Claim::to_string);
     [0, 1].map(|side| pair.tracks[side].iter().map(said).collect())
 }
 
 #[test]
 fn each_solution_does_harm_and_the_same_moves_with_the_rule_stop_at_its_no_also_in_a_link() {
-    for ((rule, name), seed) in DARES
-        .into_iter()
-        .flat_map(|dare| (1..=sweep::size(1, 21)).map(move |seed| (dare, seed)))
+    for ((rule, name), seed) in
+        DARES.into_iter().flat_map(|dare| (1..=sweep::size(1, 21)).map(move |seed| (dare, seed)))
     {
         let mut tab = open(rule, seed);
         assert_eq!((dare(&tab).rule(), dare(&tab).harm), (Some(rule), None), "{name}");
         learn(&mut tab, LearnRequest::ShowSolution);
         let (won, told) = (dare(&tab), checked_story(&mut tab));
         assert!(won.harm.is_some() && won.is_solution, "{name}, seed {seed}");
-        assert_eq!(
-            told.until, won.stands_at,
-            "{name}: the story goes on beyond the violation"
-        );
-        assert_eq!(
-            tab.lesson.bookmark.best, None,
-            "{name}: a shown solution is not the visitor's"
-        );
+        assert_eq!(told.until, won.stands_at, "{name}: the story goes on beyond the violation");
+        assert_eq!(tab.lesson.bookmark.best, None, "{name}: a shown solution is not the visitor's");
 
         let passage = Passage::after(told.run, &told.episodes, won.began, won.stands_at).unwrap();
         let change = Change::With(rule);
         let pair: Pair = decode(&tab.ask(&Ask::Compare(passage.clone(), change))).unwrap();
         let ([without, with], stop) = (steps(&pair, change), pair.stop.unwrap());
         let context = format!("{name}, seed {seed}: {without:#?} {with:#?}");
-        assert_eq!(
-            (pair.ending.real.harm, pair.ending.other.harm),
-            (won.harm, None),
-            "{context}"
-        );
-        assert_eq!(
-            pair.ending.differences()[0],
-            "With the rule, the same moves do no harm.",
-            "{context}"
-        );
+        assert_eq!((pair.ending.real.harm, pair.ending.other.harm), (won.harm, None), "{context}");
+        assert_eq!(pair.ending.differences()[0], "With the rule, the same moves do no harm.", "{context}");
         assert!(with[stop].starts_with("The rule says no"), "{context}");
         // At that step, the run without the rule does what the rule is there to prevent.
         let decided = match rule {
@@ -135,11 +111,7 @@ fn each_solution_does_harm_and_the_same_moves_with_the_rule_stop_at_its_no_also_
         let again: Pair = decode(&other.ask(&Ask::Compare(passage, change))).unwrap();
         assert_eq!((again.stop, &again.ending), (pair.stop, &pair.ending), "{context}");
         assert_eq!(steps(&again, change)[1], with, "{name}, seed {seed}");
-        assert!(
-            steps(&again, change)[0].starts_with(&without[..=stop]),
-            "{context} {:#?}",
-            steps(&again, change)[0]
-        );
+        assert!(steps(&again, change)[0].starts_with(&without[..=stop]), "{context} {:#?}", steps(&again, change)[0]);
     }
 }
 
@@ -153,44 +125,18 @@ fn other_solutions_count() {
             &["cut 3 4", "3 pop 1", "1 pop 1"],
             "42 was pushed once, but pops have returned it twice.",
         ),
-        (
-            Rule::FullMajority,
-            &["cut 3 4", "3 push 1 7", "3 qsize 1", "1 push 1 19"],
-            lost,
-        ),
+        (Rule::FullMajority, &["cut 3 4", "3 push 1 7", "3 qsize 1", "1 push 1 19"], lost),
         (
             Rule::DeduplicateInMachine,
             &["3 push 1 5", "wait", "wait", "3 push 1 7", "crash 3"],
             "7 was pushed once, but the queue",
         ),
-        (
-            Rule::CompareLogsBeforeVoting,
-            &["3 push 1 7", "start 4", "crash 3", "fire 4"],
-            lost,
-        ),
-        (
-            Rule::WaitForFsync,
-            &["1 push 1 7", "crash 1", "crash 2", "start 1", "start 2", "fire 2"],
-            lost,
-        ),
-        (
-            Rule::WaitForFsync,
-            &["1 push 1 7", "crash 3", "crash 2", "crash 1", "start 1 2 3", "wait"],
-            lost,
-        ),
+        (Rule::CompareLogsBeforeVoting, &["3 push 1 7", "start 4", "crash 3", "fire 4"], lost),
+        (Rule::WaitForFsync, &["1 push 1 7", "crash 1", "crash 2", "start 1", "start 2", "fire 2"], lost),
+        (Rule::WaitForFsync, &["1 push 1 7", "crash 3", "crash 2", "crash 1", "start 1 2 3", "wait"], lost),
         (
             Rule::CommitOwnTermOnly,
-            &[
-                "repair 1 2",
-                "fire 1",
-                "crash 2",
-                "crash 1",
-                "start 2",
-                "start 4",
-                "start 5",
-                "fire 5",
-                "fire 5",
-            ],
+            &["repair 1 2", "fire 1", "crash 2", "crash 1", "start 2", "start 4", "start 5", "fire 5", "fire 5"],
             "17 was confirmed, but the queue of the leader",
         ),
     ];
@@ -208,10 +154,7 @@ fn followers_that_know_of_the_commit_protect_the_item_and_the_story_says_so() {
     let moves = ["3 push 1 7", "wait", "crash 3", "start 4", "fire 4", "wait", "wait"];
     assert_eq!(play(&mut tab, &moves), None);
     let told = text(&checked_story(&mut tab));
-    assert!(
-        told.contains("ignores Node 4: it knows that its own entry is committed."),
-        "{told}"
-    );
+    assert!(told.contains("ignores Node 4: it knows that its own entry is committed."), "{told}");
 }
 
 #[test]
@@ -240,19 +183,13 @@ fn the_story_says_why_the_small_side_still_shows_a_lost_item() {
         let harm = play(&mut tab, &["cut 3 4", "3 push 1 7", "repair 3 4"]);
         let told = text(&checked_story(&mut tab));
         assert!(matches!(harm, Some(Harm::Lost { item: 7, .. })), "seed {seed}");
-        assert!(
-            told.contains("it knows that its own entry is committed."),
-            "seed {seed}: {told}"
-        );
+        assert!(told.contains("it knows that its own entry is committed."), "seed {seed}: {told}");
     }
 }
 
 #[test]
 fn a_move_counts_at_the_stop_whichever_instant_is_shown_and_survives_a_reload() {
-    let (rule, all) = (
-        Rule::CompareLogsBeforeVoting,
-        ["3 push 1 7", "crash 3", "start 4", "fire 4"],
-    );
+    let (rule, all) = (Rule::CompareLogsBeforeVoting, ["3 push 1 7", "crash 3", "start 4", "fire 4"]);
     let (mut calm, mut hasty) = (open(rule, 1), open(rule, 1));
     play(&mut calm, &all);
     for line in all {
@@ -264,21 +201,13 @@ fn a_move_counts_at_the_stop_whichever_instant_is_shown_and_survives_a_reload() 
     assert_eq!(hasty.lesson.bookmark.attempt, calm.lesson.bookmark.attempt);
 
     let mut later = tab();
-    later.send(ToRecorder::Learn(LearnRequest::Open(
-        file(rule, 1),
-        calm.lesson.bookmark.clone(),
-    )));
+    later.send(ToRecorder::Learn(LearnRequest::Open(file(rule, 1), calm.lesson.bookmark.clone())));
     assert_eq!(dare(&later), dare(&calm));
     let told: ToldRun = story(&mut later);
     let whole = told.after(&Default::default(), &Default::default()).story;
     let lines = moves(&whole, dare(&later).began, whole.place_at(dare(&later).stands_at));
     let headings = Vec::from_iter(lines.iter().map(|line| &*line.heading));
-    let expected = [
-        "You pushed 7",
-        "You crashed the leader",
-        "You started Node 4",
-        "You fired the timer of Node 4",
-    ];
+    let expected = ["You pushed 7", "You crashed the leader", "You started Node 4", "You fired the timer of Node 4"];
     assert_eq!(headings, expected);
 
     learn(&mut later, LearnRequest::Undo);
@@ -302,14 +231,7 @@ fn the_eleventh_move_is_refused_and_undo_brings_back_what_show_me_has_replaced()
 #[test]
 fn pushes_on_one_side_keep_their_order_after_a_repair_and_a_reload() {
     let rule = Rule::CompareLogsBeforeVoting;
-    let waiting = [
-        "crash 3 5",
-        "cut 1",
-        "1 push 1 9",
-        "2 push 1 1",
-        "2 push 1 2",
-        "2 push 1 3",
-    ];
+    let waiting = ["crash 3 5", "cut 1", "1 push 1 9", "2 push 1 1", "2 push 1 2", "2 push 1 3"];
     for seed in 1..=sweep::size(3, 21) {
         let mut tab = open(rule, seed);
         play(&mut tab, &waiting);
@@ -318,11 +240,9 @@ fn pushes_on_one_side_keep_their_order_after_a_repair_and_a_reload() {
         let told = checked_story(&mut tab);
         let sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
         let answered = sentences.filter_map(|told| match &told.claim {
-            Claim::Answered {
-                operation: Operation::Write(write),
-                ..
+            Claim::Answered { operation: Operation::Write(write), .. } | Claim::Done { write, .. } => {
+                Some(write.pushes()?.1[0])
             }
-            | Claim::Done { write, .. } => Some(write.pushes()?.1[0]),
             _ => None,
         });
         let items = Vec::from_iter(answered.filter(|item| *item < 9));

@@ -115,9 +115,7 @@ fn judge(tab: &mut Tab, scenario: Option<&Scenario>, findings: &mut Findings) ->
         for text in texts {
             let assumes_raft = text.contains("a rule is off") || text.contains("writes wait");
             findings.require(!assumes_raft, "words", &|| format!("Raft: {text}"));
-            findings.require(german.translate(&text).is_complete, "words", &|| {
-                format!("English: {text}")
-            });
+            findings.require(german.translate(&text).is_complete, "words", &|| format!("English: {text}"));
         }
     }
     told
@@ -176,11 +174,7 @@ fn the_runs_that_the_search_finds_are_told_truly_up_to_their_harm_or_stall() {
         let is_harm = matches!(VerdictClaim::of(&tab.panel.verdict), VerdictClaim::Harm(..));
         assert_eq!(is_harm, number < 3, "{edit}");
         if is_harm {
-            assert!(
-                sentences(&told).count() <= HARM_SENTENCES_MAX[number],
-                "{}",
-                text(&told)
-            );
+            assert!(sentences(&told).count() <= HARM_SENTENCES_MAX[number], "{}", text(&told));
         } else {
             let last = &sentences(&told).last().unwrap().claim;
             assert_matches!(last, Claim::Violated { guarantee, .. } if *guarantee == Guarantee::CommitsInTime);
@@ -244,11 +238,7 @@ fn the_story_of_a_switch_is_short_and_true_and_tells_its_cause() {
 #[ignore = "slow: cargo xtask test --only sweeps"]
 fn the_story_of_a_switch_about_disks_tells_each_of_their_faults() {
     use sim::FaultSpec as F;
-    for rule in [
-        Rule::RewriteAfterFailedFlush,
-        Rule::BelieveOnlyPlausibleCounts,
-        Rule::RefuseOtherEpoch,
-    ] {
+    for rule in [Rule::RewriteAfterFailedFlush, Rule::BelieveOnlyPlausibleCounts, Rule::RefuseOtherEpoch] {
         let scenario = found_without(rule);
         let (_, told) = told_run(&scenario);
         let is_planned = |statement: &OfChange| {
@@ -264,11 +254,7 @@ fn the_story_of_a_switch_about_disks_tells_each_of_their_faults() {
             Claim::Edited(statement) => Some(statement),
             _ => None,
         }));
-        assert!(
-            !statements.is_empty() && statements.into_iter().all(is_planned),
-            "{}",
-            text(&told)
-        );
+        assert!(!statements.is_empty() && statements.into_iter().all(is_planned), "{}", text(&told));
     }
 }
 
@@ -324,10 +310,7 @@ fn branches_keep_the_edits_and_are_told_truly() {
             // Like any branch, it can begin after the entries of a snapshot are gone. The page then says so.
             tab.ask(&Ask::Continue(passage, Change::AllRules));
             let why = tab.panel.verdict.unjudged.clone().unwrap_or_default();
-            assert!(
-                why.starts_with("a member started with a snapshot"),
-                "seed {seed}: {why}"
-            );
+            assert!(why.starts_with("a member started with a snapshot"), "seed {seed}: {why}");
         }
     }
     findings.conclude(&[]);
@@ -393,10 +376,7 @@ fn the_same_moves_with_the_rule_end_well_also_for_the_reader_of_a_link() {
         let running = |side: usize| Vec::from_iter(pair.ends[side].cluster().nodes().map(|node| node.is_up()));
         assert_eq!(running(0), running(1), "{edit}");
         let (claim, _) = &pair.tracks[0][pair.stop.unwrap()];
-        assert!(
-            claim.as_ref().unwrap().first_difference().is_some(),
-            "{edit}: {claim:?}"
-        );
+        assert!(claim.as_ref().unwrap().first_difference().is_some(), "{edit}: {claim:?}");
         for change in [None, Some(Change::AllRules)] {
             let mut reader = reader(&link(&mut tab, &passage, change));
             assert_follows(&mut reader, &scenario.settings.edits, told.until);

@@ -35,10 +35,7 @@ impl Screen {
             dare: model.dare_at_stop(),
             verdict: model.panel().verdict.clone(),
             sentence: model.shown_sentence(),
-            missing: (
-                model.missing_items(),
-                queues.first().map_or_default(|queue| queue.items.clone()),
-            ),
+            missing: (model.missing_items(), queues.first().map_or_default(|queue| queue.items.clone())),
         }
     }
 }
@@ -58,16 +55,9 @@ pub(crate) fn false_claims(screen: &Screen, recording: &Recording) -> Vec<String
         let is_missing = |truth: &Truth, item: i64| {
             truth.confirmed(item) > truth.popped(item) + shown.iter().filter(|own| **own == item).count()
         };
-        judge(&screen.missing, screen.at, &|truth| {
-            missing.iter().all(|item| is_missing(truth, *item))
-        });
+        judge(&screen.missing, screen.at, &|truth| missing.iter().all(|item| is_missing(truth, *item)));
     }
-    if let Some(Sentence {
-        at,
-        claim: Claim::Found(finding),
-        ..
-    }) = &screen.sentence
-    {
+    if let Some(Sentence { at, claim: Claim::Found(finding), .. }) = &screen.sentence {
         judge(finding, *at, &|truth| truth.confirms_finding(finding));
     }
     let (verdict, badge) = (&screen.verdict, VerdictClaim::of(&screen.verdict));
@@ -75,9 +65,7 @@ pub(crate) fn false_claims(screen: &Screen, recording: &Recording) -> Vec<String
         VerdictClaim::Harm(at, harm) => judge(&badge, at, &|truth| truth.confirms(harm)),
         // The checkers may be behind the present of the live run.
         _ if verdict.behind_seconds.is_some() => {}
-        VerdictClaim::Holds => judge(&badge, screen.at, &|truth| {
-            !truth.is_violated && !truth.shows_conflict()
-        }),
+        VerdictClaim::Holds => judge(&badge, screen.at, &|truth| !truth.is_violated && !truth.shows_conflict()),
         VerdictClaim::WrongStep(..) => judge(&badge, screen.at, &|truth| !truth.shows_conflict()),
         VerdictClaim::LostWrite(..) | VerdictClaim::Violated(..) | VerdictClaim::NotJudged(_) => {}
     }
@@ -106,11 +94,9 @@ impl Truth<'_> {
     fn at(recording: &Recording, at: Instant) -> Truth<'_> {
         let (mut calls, mut wins, mut commits, mut is_violated) = (Vec::<Call>::new(), Vec::new(), Vec::new(), false);
         recording.each_event(at, &mut |event| match &event.what {
-            RunEventKind::Invoked { call, operation, .. } => calls.push(Call {
-                number: *call,
-                operation: operation.clone(),
-                answer: None,
-            }),
+            RunEventKind::Invoked { call, operation, .. } => {
+                calls.push(Call { number: *call, operation: operation.clone(), answer: None })
+            }
             RunEventKind::Returned { call, result, .. } => {
                 if let Some(call) = calls.iter_mut().rfind(|it| it.number == *call) {
                     call.answer = Some((event.at, *result));
@@ -124,15 +110,7 @@ impl Truth<'_> {
             RunEventKind::Violated { .. } => is_violated = true,
             _ => {}
         });
-        Truth {
-            recording,
-            at,
-            nodes: recording.true_nodes(at),
-            calls,
-            wins,
-            commits,
-            is_violated,
-        }
+        Truth { recording, at, nodes: recording.true_nodes(at), calls, wins, commits, is_violated }
     }
 
     fn running(&self) -> impl Iterator<Item = &Node> {
@@ -153,17 +131,12 @@ impl Truth<'_> {
     }
 
     fn confirmed(&self, item: i64) -> usize {
-        self.pushes(item)
-            .filter(|call| matches!(call.answer, Some((_, Ok(_)))))
-            .count()
+        self.pushes(item).filter(|call| matches!(call.answer, Some((_, Ok(_))))).count()
     }
 
     fn popped(&self, item: i64) -> usize {
         let has_it = |call: &&Call| call.answer.is_some_and(|(_, answer)| answer == Ok(Answer::Item(item)));
-        let pops = self
-            .calls
-            .iter()
-            .filter(|call| matches!(call.operation, Operation::Write(_)));
+        let pops = self.calls.iter().filter(|call| matches!(call.operation, Operation::Write(_)));
         pops.filter(has_it).count()
     }
 
@@ -199,16 +172,10 @@ impl Truth<'_> {
     fn shows_conflict(&self) -> bool {
         let conflict = |one: &Node, other: &Node| {
             let (one, other) = (one.view(), other.view());
-            let differ = |index| {
-                one.entry(index)
-                    .zip(other.entry(index))
-                    .is_some_and(|(a, b)| a.term != b.term)
-            };
+            let differ = |index| one.entry(index).zip(other.entry(index)).is_some_and(|(a, b)| a.term != b.term);
             one.id < other.id
                 && ([one.role, other.role] == [Role::Leader; 2] && one.term == other.term
-                    || (1..=one.commit_index.min(other.commit_index).0)
-                        .map(LogIndex)
-                        .any(differ))
+                    || (1..=one.commit_index.min(other.commit_index).0).map(LogIndex).any(differ))
         };
         (self.running()).any(|one| self.running().any(|other| conflict(one, other)))
     }
@@ -226,20 +193,12 @@ impl Truth<'_> {
                 let differ = |one: &Call, other: &Call| {
                     one.operation == other.operation && one.answer.zip(other.answer).is_some_and(|(a, b)| a.1 != b.1)
                 };
-                let mut reads = self
-                    .calls
-                    .iter()
-                    .filter(|it| matches!(it.operation, Operation::Read(_)));
+                let mut reads = self.calls.iter().filter(|it| matches!(it.operation, Operation::Read(_)));
                 reads.any(|one| self.calls.iter().any(|other| differ(one, other)))
             }
             Harm::Lost { item, leader } => (self.leader(leader))
                 .is_some_and(|leader| self.confirmed(item) > self.popped(item) + Truth::queued(leader, item)),
-            Harm::Surplus {
-                item,
-                pushed,
-                popped,
-                leader,
-            } => self.leader(leader).is_some_and(|leader| {
+            Harm::Surplus { item, pushed, popped, leader } => self.leader(leader).is_some_and(|leader| {
                 let queued = Truth::queued(leader, item);
                 self.pushes(item).count() <= pushed
                     && popped == self.popped(item)
@@ -265,12 +224,7 @@ impl Truth<'_> {
     }
 
     fn confirms_finding(&self, finding: &Finding) -> bool {
-        let node = |id| {
-            self.nodes
-                .iter()
-                .map(|(node, _)| node)
-                .find(|node| node.view().id == id)
-        };
+        let node = |id| self.nodes.iter().map(|(node, _)| node).find(|node| node.view().id == id);
         match *finding {
             Finding::Harm(harm) => self.confirms(harm),
             Finding::WrongStep { check, .. } => match check {
@@ -290,22 +244,14 @@ impl Truth<'_> {
 
     /// Reports whether a leader commits an entry at this instant, although no majority has confirmed it from a disk.
     fn commits_without_majority(&self, id: NodeId) -> bool {
-        let own = self
-            .commits
-            .iter()
-            .filter(|(at, node, ..)| (*at, *node) == (self.at, id));
+        let own = self.commits.iter().filter(|(at, node, ..)| (*at, *node) == (self.at, id));
         let Some((leader, _)) = self.nodes.iter().find(|(node, _)| node.view().id == id) else {
             return false;
         };
         // Without another rule, what a leader counts says nothing about disks or majorities.
         let rules = leader.rules();
         let counts_disks = (rules == Rules::default() || rules == Rules::without(Rule::FullMajority))
-            && leader
-                .core()
-                .edits()
-                .all()
-                .iter()
-                .all(|edit| edit.line() == raft_core::Line::CopiesNeeded);
+            && leader.core().edits().all().iter().all(|edit| edit.line() == raft_core::Line::CopiesNeeded);
         let view = leader.view();
         own.into_iter().any(|(.., to)| {
             let has = |voter: NodeId| match view.progress.iter().find(|known| known.id == voter) {

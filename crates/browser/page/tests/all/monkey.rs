@@ -135,11 +135,7 @@ impl Monkey {
             recorder_ms: dice.below(2) * DELAY_MS_MAX,
             are_orders_instant: false,
         };
-        let browser = Browser {
-            prefers_reduced_motion: dice.below(4) == 0,
-            processors: 4,
-            ..Browser::default()
-        };
+        let browser = Browser { prefers_reduced_motion: dice.below(4) == 0, processors: 4, ..Browser::default() };
         let page = Page::open(site, dice, delays, browser);
         Monkey {
             progress: progress::Progress::of(&page),

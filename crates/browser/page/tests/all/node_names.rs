@@ -26,19 +26,15 @@ fn opened_run_link(tab: Tab) -> Tab {
 
 #[test]
 fn files_links_and_pictures_keep_the_given_names() {
-    for (wanted, has_branch) in [LogsRun::History, LogsRun::Start(None)]
-        .into_iter()
-        .flat_map(|it| [(it, false), (it, true)])
+    for (wanted, has_branch) in
+        [LogsRun::History, LogsRun::Start(None)].into_iter().flat_map(|it| [(it, false), (it, true)])
     {
         let mut tab = tab();
         let question = Question::RunLogs("Ana: 1 2\nBö: 1 2\nc: 1".to_owned(), wanted);
         tab.send(ToRecorder::Ask { number: 1, question });
         if has_branch {
             let until = story(&mut tab).until;
-            tab.send(ToRecorder::Ask {
-                number: 2,
-                question: Question::Look(Some(until)),
-            });
+            tab.send(ToRecorder::Ask { number: 2, question: Question::Look(Some(until)) });
             tab.send(ToRecorder::Act(UserAction::Crash(NodeId(2))));
         }
         assert_eq!(names(&tab), NAMES);

@@ -22,11 +22,7 @@ pub(crate) fn edited(text: &str) -> ChangeOfRaft {
 }
 
 fn open_in(mut tab: Tab, change: ChangeOfRaft, nodes: u8, is_stuck: bool) -> Tab {
-    tab.send(ToRecorder::Teach(TeachRequest::WriteDare(OwnDare {
-        change,
-        nodes,
-        is_stuck,
-    })));
+    tab.send(ToRecorder::Teach(TeachRequest::WriteDare(OwnDare { change, nodes, is_stuck })));
     let (file, _) = tab.read.clone().unwrap();
     learn(&mut tab, LearnRequest::Open(file, Default::default()));
     assert_eq!(tab.notices, [""; 0]);
@@ -39,21 +35,9 @@ pub(crate) fn open(change: ChangeOfRaft, nodes: u8, is_stuck: bool) -> Tab {
 
 /// An edit, whether its goal is a stall, and moves that win with three nodes.
 pub(crate) const WINS: [(&str, bool, &str); 5] = [
-    (
-        "copies_needed = 1",
-        false,
-        "crash 2 3, 1 push 1 7, crash 1, start 2 3, fire 2",
-    ),
-    (
-        "is_up_to_date = their_term >= our_term",
-        false,
-        "crash 2, 1 push 1 7, crash 1, start 2, fire 2",
-    ),
-    (
-        "match_index = our_index",
-        false,
-        "1 push 1 7, crash 2, 1 push 1 8, crash 1 3, start 2 3, fire 2",
-    ),
+    ("copies_needed = 1", false, "crash 2 3, 1 push 1 7, crash 1, start 2 3, fire 2"),
+    ("is_up_to_date = their_term >= our_term", false, "crash 2, 1 push 1 7, crash 1, start 2, fire 2"),
+    ("match_index = our_index", false, "1 push 1 7, crash 2, 1 push 1 8, crash 1 3, start 2 3, fire 2"),
     ("copies_needed = voters", true, "crash 3, 1 push 1 7"),
     ("votes_needed = 9", true, "crash 1, 2 push 1 7"),
 ];
@@ -76,11 +60,7 @@ fn a_dare_with_an_edit_is_labelled_and_its_link_brings_the_win_back() {
         later.send(ToRecorder::Teach(TeachRequest::ReadLink(base64.unwrap())));
         assert_eq!(later.read.as_ref().unwrap().0, file);
         learn(&mut later, LearnRequest::Open(file, own.lesson.bookmark.clone()));
-        assert_eq!(
-            (dare(&later), &later.panel.ablation.edits),
-            (won, &own.lesson.edits),
-            "{edit}"
-        );
+        assert_eq!((dare(&later), &later.panel.ablation.edits), (won, &own.lesson.edits), "{edit}");
 
         learn(&mut later, LearnRequest::Undo);
         assert!(!dare(&later).shows_win(), "{edit}");
@@ -121,20 +101,14 @@ fn each_text_of_a_written_dare_is_in_the_language_of_the_page() {
         let all = texts.into_iter().chain(task.goals).chain(dare(tab).hints);
         Vec::from_iter(all.flat_map(|text| Vec::from_iter(text.split(". ").map(str::to_owned))))
     };
-    for (change, is_stuck) in [
-        (edited("may_commit = true"), true),
-        (ChangeOfRaft::Without(Rule::VoteOnce), false),
-    ] {
+    for (change, is_stuck) in [(edited("may_commit = true"), true), (ChangeOfRaft::Without(Rule::VoteOnce), false)] {
         let mut translating = tab();
         (translating.recorder.recording).set_language(Catalogue::parse(german).unwrap());
         let translated = sentences(&open_in(translating, change.clone(), 4, is_stuck)).join(". ");
         for english in sentences(&open(change, 4, is_stuck)) {
             assert!(!translated.contains(&english), "{english}");
         }
-        assert!(
-            !translated.contains(trace::rules::title(Rule::VoteOnce)),
-            "{translated}"
-        );
+        assert!(!translated.contains(trace::rules::title(Rule::VoteOnce)), "{translated}");
     }
 }
 

@@ -33,10 +33,7 @@ fn read_json(release: &str, name: &str) -> Value {
 
 /// Returns a tab that has opened the link in a file, without a notice.
 fn open_link(release: &str, name: &str) -> Tab {
-    reader(&Link {
-        fragment: read(release, name).trim_end().to_owned(),
-        from: Instant(0),
-    })
+    reader(&Link { fragment: read(release, name).trim_end().to_owned(), from: Instant(0) })
 }
 
 /// Returns the two runs of the link in a file, and how they differ.

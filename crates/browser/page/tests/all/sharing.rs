@@ -36,9 +36,7 @@ fn live_tab(seed: u64, pushes: u64, later: &[(u64, UserAction)]) -> Tab {
 
 pub(crate) fn reader(link: &Link) -> Tab {
     let mut tab = Tab::new();
-    tab.send(ToRecorder::OpenLink(
-        link.fragment.split_once('=').unwrap().1.to_owned(),
-    ));
+    tab.send(ToRecorder::OpenLink(link.fragment.split_once('=').unwrap().1.to_owned()));
     assert_eq!(tab.notices, [""; 0]);
     tab
 }
@@ -56,25 +54,14 @@ pub(crate) fn story(tab: &mut Tab) -> ToldRun {
 }
 
 fn passages(told: &ToldRun) -> Vec<Passage> {
-    (0..told.episodes.len())
-        .map(|it| Passage::of(told.run, &told.episodes, (it, it), told.until).unwrap())
-        .collect()
+    (0..told.episodes.len()).map(|it| Passage::of(told.run, &told.episodes, (it, it), told.until).unwrap()).collect()
 }
 
 /// Returns the last episode of the live run, as the link to all of it tells it.
 fn last_live(tab: &mut Tab) -> Passage {
-    let whole = Passage {
-        run: LIVE,
-        from: Instant(800_000),
-        until: Instant(1_900_000),
-
-        ..Passage::default()
-    };
+    let whole = Passage { run: LIVE, from: Instant(800_000), until: Instant(1_900_000), ..Passage::default() };
     let told = story(&mut reader(&link(tab, &whole, None)));
-    Passage {
-        run: LIVE,
-        ..passages(&told).pop().unwrap()
-    }
+    Passage { run: LIVE, ..passages(&told).pop().unwrap() }
 }
 
 /// Acts in a branch of the live run, and returns the episode.
@@ -85,12 +72,7 @@ fn in_branch(tab: &mut Tab, action: UserAction) -> Passage {
 }
 
 pub(crate) fn stills(tab: &mut Tab, passage: &Passage) -> Vec<Still> {
-    let instants = passage
-        .sentences
-        .iter()
-        .map(|told| told.at)
-        .chain([passage.until])
-        .collect();
+    let instants = passage.sentences.iter().map(|told| told.at).chain([passage.until]).collect();
     decode(&tab.ask(&Ask::Stills(passage.run, instants))).unwrap()
 }
 
@@ -100,22 +82,11 @@ fn check_link(tab: &mut Tab, passage: &Passage, seed: u64) -> usize {
     let mut reader = reader(&link);
     let told = story(&mut reader);
     let hashes = |stills: Vec<Still>| Vec::from_iter(stills.iter().map(|it| it.shown.hash));
-    let theirs = Passage {
-        run: told.run,
-        ..passage.clone()
-    };
-    assert_eq!(
-        hashes(stills(&mut reader, &theirs)),
-        hashes(stills(tab, passage)),
-        "seed {seed}"
-    );
+    let theirs = Passage { run: told.run, ..passage.clone() };
+    assert_eq!(hashes(stills(&mut reader, &theirs)), hashes(stills(tab, passage)), "seed {seed}");
     let own = told.episodes.iter().flat_map(|it: &Episode| &it.sentences);
     let words = |told: &story::Sentence| told.claim.to_string();
-    assert_eq!(
-        Vec::from_iter(own.map(words)),
-        Vec::from_iter(passage.sentences.iter().map(words)),
-        "seed {seed}"
-    );
+    assert_eq!(Vec::from_iter(own.map(words)), Vec::from_iter(passage.sentences.iter().map(words)), "seed {seed}");
     assert!(!reader.verdict().contains('✗'), "seed {seed}: {}", reader.verdict());
     link.fragment.len()
 }
@@ -146,11 +117,7 @@ fn the_link_to_an_election_or_a_push_is_short_and_has_the_same_states_and_story(
 fn assert_agrees_with_screen(outcome: &story::what_if::Outcome, cluster: &story::cluster::Cluster) {
     if let story::Headline::Leads { leader, .. } = story::headline(cluster) {
         let nodes = Vec::from_iter(cluster.nodes().map(|it| (it.label(), &it.cut)));
-        assert_eq!(
-            outcome.leader.map(|(id, _)| id),
-            Some(leader),
-            "{outcome:?} beside {nodes:?}"
-        );
+        assert_eq!(outcome.leader.map(|(id, _)| id), Some(leader), "{outcome:?} beside {nodes:?}");
     }
     let shown = page::state::stage::queue_items::queues(cluster);
     assert!(outcome.queues.iter().flatten().all(|queue| shown.contains(queue)));
@@ -165,36 +132,19 @@ pub(crate) fn check_ending(tab: &mut Tab, passage: &Passage, change: Change, end
     assert!(pair.ending == *ending && !ending.differences().is_empty(), "{change:?}");
     tab.ask(&Ask::Continue(passage.clone(), change));
     let branch = tab.cluster().moment.as_ref().unwrap().run;
-    assert_eq!(
-        tab.verdict().contains('✗'),
-        ending.other.violation.is_some(),
-        "{change:?}"
-    );
+    assert_eq!(tab.verdict().contains('✗'), ending.other.violation.is_some(), "{change:?}");
     assert_eq!(pair.ends[0].shown.at, pair.ends[1].shown.at);
     tab.send(ToRecorder::Do(Request::LookAt(Some(pair.ends[1].shown.at))));
     for (cluster, outcome) in [(tab.cluster(), &ending.other), (&pair.ends[0].cluster(), &ending.real)] {
         assert_agrees_with_screen(outcome, cluster);
-        let leaders: Vec<(NodeId, Term)> = cluster
-            .nodes()
-            .filter(|it| it.role() == Some(Role::Leader))
-            .map(|it| (it.id, it.term()))
-            .collect();
-        assert!(
-            outcome.leader.is_none_or(|said| leaders.contains(&said)),
-            "{change:?}: {outcome:?}"
-        );
-        let has = |queue| {
-            cluster
-                .nodes()
-                .any(|node| node.is_up() && node.queues.queues.contains(queue))
-        };
+        let leaders: Vec<(NodeId, Term)> =
+            cluster.nodes().filter(|it| it.role() == Some(Role::Leader)).map(|it| (it.id, it.term())).collect();
+        assert!(outcome.leader.is_none_or(|said| leaders.contains(&said)), "{change:?}: {outcome:?}");
+        let has = |queue| cluster.nodes().any(|node| node.is_up() && node.queues.queues.contains(queue));
         assert!(outcome.queues.iter().flatten().all(has), "{change:?}: {outcome:?}");
     }
     if let Change::First(node, _) = change {
-        assert!(
-            ending.differences().concat().contains(&format!("{node} leads")),
-            "{ending:?}"
-        );
+        assert!(ending.differences().concat().contains(&format!("{node} leads")), "{ending:?}");
     }
     tab.send(ToRecorder::Do(Request::Show(passage.run)));
     tab.send(ToRecorder::Do(Request::Delete(branch)));
@@ -216,11 +166,7 @@ fn each_offered_what_if_ends_as_its_words_say_also_for_the_reader_of_its_link() 
     let (mut kinds, mut lengths) = (BTreeSet::new(), Vec::new());
     for seed in 0..sweep::size(1, 16) {
         let mut tab = live_tab(seed, 2 * seed, &[(10, UserAction::Crash(ONE))]);
-        let passage = if seed % 4 == 3 {
-            in_branch(&mut tab, submit("push 1 7"))
-        } else {
-            last_live(&mut tab)
-        };
+        let passage = if seed % 4 == 3 { in_branch(&mut tab, submit("push 1 7")) } else { last_live(&mut tab) };
         let found = offers(&mut tab, &passage);
         assert_eq!(found[0].0 == Kind::First, seed % 4 != 3, "seed {seed}");
         for (kind, change, ending) in found {
@@ -229,9 +175,7 @@ fn each_offered_what_if_ends_as_its_words_say_also_for_the_reader_of_its_link() 
             let link = link(&mut tab, &passage, Some(change));
             lengths.push(link.fragment.len());
             let mut reader = reader(&link);
-            let (theirs, same) = decode::<Option<(Passage, Change)>>(&reader.ask(&Ask::Linked))
-                .unwrap()
-                .unwrap();
+            let (theirs, same) = decode::<Option<(Passage, Change)>>(&reader.ask(&Ask::Linked)).unwrap().unwrap();
             let read: Pair = decode(&reader.ask(&Ask::Compare(theirs, same))).unwrap();
             let seen = |pair: &Pair| {
                 Vec::from_iter(
@@ -241,11 +185,7 @@ fn each_offered_what_if_ends_as_its_words_say_also_for_the_reader_of_its_link() 
                         .map(|(claim, still)| (claim.as_ref().map(ToString::to_string), still.shown.hash)),
                 )
             };
-            assert_eq!(
-                (seen(&read), read.ending),
-                (seen(&pair), ending),
-                "seed {seed}, {change:?}"
-            );
+            assert_eq!((seen(&read), read.ending), (seen(&pair), ending), "seed {seed}, {change:?}");
         }
     }
     assert!(kinds.len() >= sweep::size(2, 5), "{kinds:?}");
@@ -289,19 +229,11 @@ fn a_what_if_with_a_large_queue_has_both_sides_until_it_is_too_much_for_a_page()
 fn the_episodes_of_a_simulation_with_every_fault_have_what_ifs_and_links() {
     let mut count = 0;
     for seed in 0..sweep::size(1, 3) {
-        let (mut tab, bytes) = (
-            Tab::new(),
-            sim::file::write(&Scenario::drawn(seed, with_every_fault(5, 3, 2))).unwrap(),
-        );
-        tab.send(ToRecorder::OpenFile {
-            name: "seed.ftq".to_owned(),
-            bytes,
-        });
+        let (mut tab, bytes) =
+            (Tab::new(), sim::file::write(&Scenario::drawn(seed, with_every_fault(5, 3, 2))).unwrap());
+        tab.send(ToRecorder::OpenFile { name: "seed.ftq".to_owned(), bytes });
         for passage in passages(&story(&mut tab)).into_iter().take(sweep::size(2, 4)) {
-            assert!(
-                !story(&mut reader(&link(&mut tab, &passage, None))).episodes.is_empty(),
-                "{passage:?}"
-            );
+            assert!(!story(&mut reader(&link(&mut tab, &passage, None))).episodes.is_empty(), "{passage:?}");
             for (_, change, ending) in offers(&mut tab, &passage) {
                 check_ending(&mut tab, &passage, change, &ending);
                 count += 1;
@@ -328,10 +260,7 @@ fn a_node_with_an_older_log_cannot_be_made_to_win() {
     let answers = [1, 2, 3, 4, 5]
         .map(|id| decode::<Result<Change, Hindrance>>(&tab.ask(&Ask::LetWin(passage.clone(), NodeId(id)))).unwrap());
     assert_eq!(answers[0], Err(Hindrance::Halted(ONE)));
-    assert_eq!(
-        answers[3],
-        Err(Hindrance::OlderLog(late, [2, 3, 5].map(NodeId).to_vec()))
-    );
+    assert_eq!(answers[3], Err(Hindrance::OlderLog(late, [2, 3, 5].map(NodeId).to_vec())));
     assert_eq!(answers.iter().flatten().count(), 2, "{answers:?}");
 }
 
@@ -341,30 +270,14 @@ fn a_wrapped_link_opens_and_a_cut_one_says_so() {
     let passage = last_live(&mut tab);
     let whole = link(&mut tab, &passage, None);
     for breaks in ["\r\n> ", "%20"] {
-        let lines: Vec<&str> = whole
-            .fragment
-            .as_bytes()
-            .chunks(72)
-            .map(|line| str::from_utf8(line).unwrap())
-            .collect();
-        assert!(
-            reader(&Link {
-                fragment: lines.join(breaks) + "). Regards",
-                ..whole
-            })
-            .shown
-            .is_some()
-        );
+        let lines: Vec<&str> = whole.fragment.as_bytes().chunks(72).map(|line| str::from_utf8(line).unwrap()).collect();
+        assert!(reader(&Link { fragment: lines.join(breaks) + "). Regards", ..whole }).shown.is_some());
     }
     let text = whole.fragment.split_once('=').unwrap().1;
     for length in [40, 500, text.len() - 4] {
         let mut reader = Tab::new();
         reader.send(ToRecorder::OpenLink(text[..length].to_owned()));
-        assert!(
-            reader.notices.concat().contains("has cut or wrapped it"),
-            "{:?}",
-            reader.notices
-        );
+        assert!(reader.notices.concat().contains("has cut or wrapped it"), "{:?}", reader.notices);
     }
 }
 
@@ -373,12 +286,7 @@ fn a_strip_has_a_frame_for_each_sentence_within_its_edges() {
     let mut tab = live_tab(1, 30, &[(10, UserAction::Crash(ONE))]);
     let passage = last_live(&mut tab);
     let stills = stills(&mut tab, &passage);
-    let frames: Vec<_> = passage
-        .sentences
-        .iter()
-        .map(|told| told.claim.clone())
-        .zip(stills)
-        .collect();
+    let frames: Vec<_> = passage.sentences.iter().map(|told| told.claim.clone()).zip(stills).collect();
     assert!((2..frames.len()).contains(&turning_points(&frames).len()));
     for detail in [Detail::Plain, Detail::Terms] {
         let figure = strip(&frames, detail, &str::to_owned);
@@ -410,11 +318,7 @@ fn the_strip_of_figure_8_has_the_five_stages_of_the_paper() {
     let mut sentences: Vec<_> = told.episodes.iter().flat_map(|it| it.sentences.clone()).collect();
     sentences.sort_by_key(|it| it.at);
     assert!(sentences.len() <= 160, "the dialog examines no more");
-    let whole = Passage {
-        run: told.run,
-        sentences,
-        ..Passage::default()
-    };
+    let whole = Passage { run: told.run, sentences, ..Passage::default() };
     let claims = whole.sentences.iter().map(|it| it.claim.clone());
     let frames: Vec<_> = claims.zip(stills(&mut tab, &whole)).collect();
     let chosen = Vec::from_iter(turning_points(&frames).into_iter().map(|it| frames[it].clone()));
@@ -429,10 +333,7 @@ fn the_strip_of_figure_8_has_the_five_stages_of_the_paper() {
     let (until_d, e) = all.split_once("(e) ").unwrap();
     let d = until_d.split_once("(d) ").unwrap().1;
     assert!(d.contains("Entry 2 of term 2 was overwritten in 3 of 5 logs."), "{all}");
-    assert!(
-        until_d.contains("is in 3 of 5 logs. It is from an earlier term, and not yet committed."),
-        "{all}"
-    );
+    assert!(until_d.contains("is in 3 of 5 logs. It is from an earlier term, and not yet committed."), "{all}");
     assert!(e.contains("says no to Node 5"), "{all}");
     assert!(e.contains("is in 3 of 5 logs. This older entry is committed."), "{all}");
 }
@@ -454,21 +355,14 @@ fn a_strip_draws_each_entry_and_translates_each_word() {
             Shape::Text { text, .. } => assert!(text.starts_with('(') || text == text.to_uppercase(), "{text}"),
         }
     }
-    assert_eq!(
-        entries,
-        frames.iter().map(|(_, still)| entries_in(still)).sum::<usize>()
-    );
+    assert_eq!(entries, frames.iter().map(|(_, still)| entries_in(still)).sum::<usize>());
 }
 
 #[test]
 fn a_figure_has_the_colours_of_the_page_and_its_texts_stay_text() {
     let style = include_str!("../../../../../www/style.css");
     for term in 1..=5 {
-        assert!(style.contains(&format!(
-            "--t{}: light-dark({},",
-            term % 5,
-            Colour::Term(Term(term)).on_white()
-        )));
+        assert!(style.contains(&format!("--t{}: light-dark({},", term % 5, Colour::Term(Term(term)).on_white())));
     }
     let mut figure = Figure::default();
     figure.add_text((0.0, 0.0), 10.0, Colour::Ink, "<b>&".to_owned());
@@ -480,24 +374,14 @@ fn a_what_if_of_a_link_continues_a_push_from_before_the_link() {
     let mut tab = live_tab(1, 1, &[(10, UserAction::Crash(ONE))]);
     let passage = last_live(&mut tab);
     tab.push(Instant(passage.from.0 - 100), 7, ONE, Some(0));
-    tab.write(
-        passage.from,
-        Record::Action(JournalAction::new(ActionId(1), Author::Person, ToldAct::Crash(ONE))),
-    );
+    tab.write(passage.from, Record::Action(JournalAction::new(ActionId(1), Author::Person, ToldAct::Crash(ONE))));
     let mut reader = reader(&link(&mut tab, &passage, None));
     let theirs = passages(&story(&mut reader)).remove(0);
     let (_, change, ending) = offers(&mut reader, &theirs).remove(0);
     assert_eq!(ending.other.queues.as_ref().unwrap()[0].items, [42, 7]);
     let pair = check_ending(&mut reader, &theirs, change, &ending);
-    let told: String = pair.tracks[1]
-        .iter()
-        .flat_map(|(claim, _)| claim)
-        .map(ToString::to_string)
-        .collect();
-    assert!(
-        told.contains("is done") && !told.replace("Your client", "").contains("client"),
-        "{told}"
-    );
+    let told: String = pair.tracks[1].iter().flat_map(|(claim, _)| claim).map(ToString::to_string).collect();
+    assert!(told.contains("is done") && !told.replace("Your client", "").contains("client"), "{told}");
 }
 
 /// The link to the election of five Workers and to its what-if, in the first version of the format.
@@ -505,25 +389,16 @@ const STORED: &str = include_str!("../../../../../tests/recorded/what-if.link");
 
 #[test]
 fn a_stored_link_of_real_workers_keeps_its_states_and_its_ending() {
-    let mut reader = reader(&Link {
-        fragment: format!("what-if={STORED}"),
-        from: Instant(0),
-    });
-    let (passage, change) = decode::<Option<(Passage, Change)>>(&reader.ask(&Ask::Linked))
-        .unwrap()
-        .unwrap();
-    assert_eq!(
-        passage.sentences[0].claim.to_string(),
-        "Node 5 has crashed. Its heartbeats stop."
-    );
+    let mut reader = reader(&Link { fragment: format!("what-if={STORED}"), from: Instant(0) });
+    let (passage, change) = decode::<Option<(Passage, Change)>>(&reader.ask(&Ask::Linked)).unwrap().unwrap();
+    assert_eq!(passage.sentences[0].claim.to_string(), "Node 5 has crashed. Its heartbeats stop.");
     let pair: Pair = decode(&reader.ask(&Ask::Compare(passage.clone(), change))).unwrap();
     assert_eq!(pair.ending.differences(), ["Node 1 leads instead of Node 3."]);
     assert_eq!(pair.ending.common().unwrap(), "In both, 42 is kept.");
     // Node 3 has handled its timer late. It must not compete when another node is first.
     for node in [NodeId(2), NodeId(4)] {
-        let change = decode::<Result<Change, Hindrance>>(&reader.ask(&Ask::LetWin(passage.clone(), node)))
-            .unwrap()
-            .unwrap();
+        let change =
+            decode::<Result<Change, Hindrance>>(&reader.ask(&Ask::LetWin(passage.clone(), node))).unwrap().unwrap();
         let pair: Pair = decode(&reader.ask(&Ask::Compare(passage.clone(), change))).unwrap();
         assert_eq!(pair.ending.other.leader, Some((node, Term(2))));
     }
@@ -558,24 +433,14 @@ fn the_first_branch_of_a_link_has_the_number_one() {
 fn a_what_if_without_the_majority_rule_runs_until_the_confirmed_push_is_lost() {
     let mut tab = live_tab(1, 1, &[]);
     tab.send(ToRecorder::Do(Request::LookAt(Some(Instant(900_000)))));
-    let settings = netem::LinkSettings {
-        cut: true,
-        ..netem::LinkSettings::PERFECT
-    };
-    for (near, far) in [1, 2]
-        .into_iter()
-        .flat_map(|near| [3, 4, 5].map(|far| (NodeId(near), NodeId(far))))
-    {
+    let settings = netem::LinkSettings { cut: true, ..netem::LinkSettings::PERFECT };
+    for (near, far) in [1, 2].into_iter().flat_map(|near| [3, 4, 5].map(|far| (NodeId(near), NodeId(far)))) {
         for (from, to) in [(near, far), (far, near)] {
             tab.send(ToRecorder::Act(UserAction::SetLink { from, to, settings }));
         }
     }
     for (id, line) in [(ONE, "push 1 7"), (NodeId(3), "push 1 19")] {
-        tab.send(ToRecorder::Act(UserAction::Simulate(SimulatedFault::Call(
-            id,
-            None,
-            line.parse().unwrap(),
-        ))));
+        tab.send(ToRecorder::Act(UserAction::Simulate(SimulatedFault::Call(id, None, line.parse().unwrap()))));
     }
     let passage = passages(&story(&mut tab)).remove(2);
     let pair: Pair = decode(&tab.ask(&Ask::Compare(passage, Change::Without(raft_core::Rule::FullMajority)))).unwrap();

@@ -47,11 +47,8 @@ fn a_situation_grows_from_three_nodes_to_five() {
     };
     assert!(variant.to_string().contains("all extensions"), "{variant}");
     assert_eq!(learner.cluster().nodes().count(), 3);
-    for (step, text) in [
-        (1, "is the plan"),
-        (2, "appended the joint configuration"),
-        (3, "Is a push still answered?"),
-    ] {
+    for (step, text) in [(1, "is the plan"), (2, "appended the joint configuration"), (3, "Is a push still answered?")]
+    {
         learner.request(LearnRequest::Go(step));
         learner.reads(text);
         assert_eq!(learner.cluster().nodes().count(), 5, "{text}");
@@ -73,10 +70,7 @@ fn a_situation_grows_from_three_nodes_to_five() {
 fn a_real_bug_has_its_source_and_loses_its_rule_only_in_the_later_step() {
     let mut learner = Tab::with_situation("251-bug-etcd-stale-leader");
     learner.reads("In 2014");
-    assert_eq!(
-        learner.lesson.about.source,
-        "https://github.com/etcd-io/etcd/issues/741"
-    );
+    assert_eq!(learner.lesson.about.source, "https://github.com/etcd-io/etcd/issues/741");
     assert_eq!(learner.panel.ablation.rules, Rules::default());
 
     learner.request(LearnRequest::Go(1));

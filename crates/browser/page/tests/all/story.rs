@@ -58,18 +58,8 @@ const NOT_DRAWN: [&str; 18] = [
     "Edited",
 ];
 /// No text may have one of these.
-const BANNED: [&str; 10] = [
-    "trial",
-    "no-op",
-    "session",
-    "match",
-    "joint",
-    "epoch",
-    "linearizable",
-    "quorum",
-    "candidate",
-    "follower",
-];
+const BANNED: [&str; 10] =
+    ["trial", "no-op", "session", "match", "joint", "epoch", "linearizable", "quorum", "candidate", "follower"];
 
 pub(crate) struct Dice(ChaCha8Rng);
 
@@ -87,13 +77,7 @@ impl Dice {
     }
 
     pub(crate) fn node(&mut self, cluster: &Cluster, has: impl Fn(&Node) -> bool) -> Option<NodeId> {
-        self.pick(
-            &cluster
-                .nodes()
-                .filter(|node| has(node))
-                .map(|node| node.id)
-                .collect::<Vec<_>>(),
-        )
+        self.pick(&cluster.nodes().filter(|node| has(node)).map(|node| node.id).collect::<Vec<_>>())
     }
 
     /// Returns the actions of a gesture that the page offers.
@@ -114,11 +98,7 @@ impl Dice {
             21 => ToldAct::SetPaused(runs?, true),
             22 | 23 => ToldAct::SetPaused(self.node(cluster, |node| node.paused)?, false),
             24 => return Some(isolation(cluster, runs?)),
-            25 => ToldAct::Link {
-                from: runs?,
-                to: self.node(cluster, |node| Some(node.id) != runs)?,
-                cut: true,
-            },
+            25 => ToldAct::Link { from: runs?, to: self.node(cluster, |node| Some(node.id) != runs)?, cut: true },
             26 | 27 => return Some(repair(cluster)),
             28 if item % 2 == 0 => {
                 let flight = cluster.flights.between(Instant(0), Instant::NEVER).last()?;
@@ -130,10 +110,7 @@ impl Dice {
             }
             28 => ToldAct::FireTimer(runs?),
             29 => ToldAct::Admin(AdminRequest::TransferLeadership(self.node(cluster, |_| true))),
-            30 => change(
-                runs?,
-                self.pick(&[Standing::Outside, Standing::Outside, Standing::Learner])?,
-            ),
+            30 => change(runs?, self.pick(&[Standing::Outside, Standing::Outside, Standing::Learner])?),
             _ => change(NodeId((cluster.nodes().count() as u8 + 1).min(15)), Standing::Voter),
         };
         Some(vec![action])
@@ -155,29 +132,15 @@ fn play(seed: u64, without: Option<Rule>) -> (Vec<String>, BTreeSet<String>, BTr
         // This rule changes what most sentences count.
         ablate: (without.or(dice.pick(Rule::ALL).filter(|_| dice.below(4) == 0)))
             .or((seed % 25 == 7).then_some(Rule::FullMajority)),
-        features: Some(if dice.below(2) == 0 {
-            features
-        } else {
-            Features::default()
-        }),
+        features: Some(if dice.below(2) == 0 { features } else { Features::default() }),
         ..ScenarioOptions::default()
     };
-    let mut scenario = Scenario::of(Settings {
-        clients: 6,
-        ..Settings::drawn(seed, options)
-    });
+    let mut scenario = Scenario::of(Settings { clients: 6, ..Settings::drawn(seed, options) });
     if dice.below(3) > 0 {
         scenario.operations.clear();
     }
     let late = Duration::from_millis(dice.pick(&[0, 0, 3, 40]).unwrap());
-    let mut stage = Stage::new(
-        &scenario,
-        Sight {
-            late,
-            in_memory: dice.below(8) == 0,
-            processes: None,
-        },
-    );
+    let mut stage = Stage::new(&scenario, Sight { late, in_memory: dice.below(8) == 0, processes: None });
     stage.run(Duration::from_millis(dice.below(900)));
     stage.act([ToldAct::Call(Operation::Write(Write::CreateQueue { label: Label(7) }))]);
 
@@ -215,9 +178,7 @@ fn play(seed: u64, without: Option<Rule>) -> (Vec<String>, BTreeSet<String>, BTr
     let mut errors = std::mem::take(&mut stage.errors);
     errors.extend(faults_of_form(stage.story().episodes()));
     errors.truncate(3);
-    let errors = errors
-        .into_iter()
-        .map(|error| format!("seed {seed}, {late} late, {:?}, {error}", options.ablate));
+    let errors = errors.into_iter().map(|error| format!("seed {seed}, {late} late, {:?}, {error}", options.ablate));
     (errors.collect(), stage.kinds, stage.texts)
 }
 
@@ -244,13 +205,7 @@ fn bring_back_a_node(stage: &mut Stage, dice: &mut Dice, timeout: Duration) {
     };
     settle(stage, start_all(&stage.cluster));
     settle(stage, repair(&stage.cluster));
-    stage.set_features(
-        stage
-            .cluster
-            .options
-            .features
-            .with(Feature::PreVote, dice.below(2) == 0),
-    );
+    stage.set_features(stage.cluster.options.features.with(Feature::PreVote, dice.below(2) == 0));
     if let Some(id) = dice.node(&stage.cluster, Node::is_up) {
         settle(stage, isolation(&stage.cluster, id));
         settle(stage, repair(&stage.cluster));
@@ -287,10 +242,7 @@ fn faults_of_form(episodes: &[Episode]) -> Vec<String> {
         if text.split(' ').count() > 16 || text.contains('(') {
             errors.push(format!("hard to read: {text}"));
         }
-        if claim
-            .actor()
-            .map_or(text.contains("Node "), |id| !text.contains(&id.to_string()))
-        {
+        if claim.actor().map_or(text.contains("Node "), |id| !text.contains(&id.to_string())) {
             errors.push(format!("{:?} is lit for: {text}", claim.actor()));
         }
     }
@@ -319,28 +271,17 @@ fn every_claim_is_true_whatever_a_person_and_the_faults_do() {
         errors.extend(played.0);
         kinds.extend(played.1);
         // Texts that differ only in their numbers have the same translation.
-        texts.extend(
-            played
-                .2
-                .iter()
-                .map(|text| text.replace(|sign| matches!(sign, '2'..='9'), "2")),
-        );
+        texts.extend(played.2.iter().map(|text| text.replace(|sign| matches!(sign, '2'..='9'), "2")));
     }
     assert_none_is_false(&errors);
     check_texts(&texts);
 
-    let source = include_str!("../../../story/src/episodes/claim.rs")
-        .split_once("pub enum Claim")
-        .unwrap()
-        .1;
+    let source = include_str!("../../../story/src/episodes/claim.rs").split_once("pub enum Claim").unwrap().1;
     let variants = source.lines().filter_map(|line| line.strip_prefix("    "));
     let names = variants.filter_map(|line| line.split([' ', '(', ',']).next());
     let headlines = ["Leads", "Election", "OutOfReach", "NoLeader", "LacksData", "NoMajority"]
         .map(|name| format!("headline {name}"));
-    let all = names
-        .filter(|name| name.starts_with(char::is_uppercase))
-        .map(str::to_owned)
-        .chain(headlines);
+    let all = names.filter(|name| name.starts_with(char::is_uppercase)).map(str::to_owned).chain(headlines);
     let missing: Vec<String> = all.filter(|name| !kinds.contains(name)).collect();
     if sweep::is_deep() {
         assert_eq!(missing, NOT_DRAWN);
@@ -359,9 +300,7 @@ fn no_sentence_assumes_a_rule() {
         CommitByBothMajorities,
         CatchUpBeforeVoting,
     ];
-    let rules = sweep::size(&spoken_of[..1], &spoken_of)
-        .iter()
-        .flat_map(|rule| [*rule; 4]);
+    let rules = sweep::size(&spoken_of[..1], &spoken_of).iter().flat_map(|rule| [*rule; 4]);
     let (mut errors, mut texts) = (Vec::new(), BTreeSet::new());
     for (seed, rule) in (1_000..).zip(rules.chain(sweep::size(&spoken_of[1..], Rule::ALL).iter().copied())) {
         let played = play(seed, Some(rule));
@@ -374,12 +313,7 @@ fn no_sentence_assumes_a_rule() {
 
 #[track_caller]
 fn assert_none_is_false(errors: &[String]) {
-    assert!(
-        errors.is_empty(),
-        "{} claims are false:\n{}",
-        errors.len(),
-        errors.join("\n")
-    );
+    assert!(errors.is_empty(), "{} claims are false:\n{}", errors.len(), errors.join("\n"));
 }
 
 /// Accepts suggestions until the lessons are next, and returns their kinds.
@@ -390,10 +324,7 @@ fn tour(nodes: u8, features: Features, sight: Sight) -> String {
     let mut accepted = Vec::new();
     while accepted.last() != Some(&Suggestion::Learn) {
         assert!(accepted.len() < 40, "{accepted:?}");
-        let suggestion = stage
-            .story()
-            .suggestion(&stage.cluster)
-            .unwrap_or_else(|| panic!("{nodes}: {accepted:?}"));
+        let suggestion = stage.story().suggestion(&stage.cluster).unwrap_or_else(|| panic!("{nodes}: {accepted:?}"));
         stage.texts.extend([suggestion.label(), suggestion.question()]);
         follow(&mut stage, &suggestion);
         accepted.push(suggestion);
@@ -402,11 +333,7 @@ fn tour(nodes: u8, features: Features, sight: Sight) -> String {
     assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
     assert!(!stage.kinds.contains("Lost"), "{nodes}: {accepted:?}");
     check_texts(&stage.texts);
-    accepted
-        .iter()
-        .map(|suggestion| kind(suggestion))
-        .collect::<Vec<_>>()
-        .join(" ")
+    accepted.iter().map(|suggestion| kind(suggestion)).collect::<Vec<_>>().join(" ")
 }
 
 #[test]
@@ -417,26 +344,13 @@ fn the_suggestions_lead_to_the_lessons_and_do_no_harm() {
         "Push CrashLeader Start Cut RepairAll TakeRule Crash Crash Crash StartAll Disturb RepairAll Disturb RepairAll \
          Isolate RepairAll PaperRaft Isolate RepairAll Transfer Wipe Start Pop AddNode AddAnother RemoveLeader Learn"
     );
-    let in_memory = Sight {
-        in_memory: true,
-        ..plain
-    };
+    let in_memory = Sight { in_memory: true, ..plain };
     assert_eq!(
         tour(5, all, in_memory),
         "Push CrashLeader Start Cut RepairAll TakeRule Disturb RepairAll Disturb RepairAll \
          Isolate RepairAll PaperRaft Isolate RepairAll Transfer Pop AddNode AddAnother RemoveLeader Learn"
     );
-    assert_eq!(
-        tour(
-            3,
-            all,
-            Sight {
-                processes: Some(3),
-                ..plain
-            }
-        ),
-        "Push CrashLeader Start Transfer Learn"
-    );
+    assert_eq!(tour(3, all, Sight { processes: Some(3), ..plain }), "Push CrashLeader Start Transfer Learn");
     for nodes in sweep::sample(3, [1, 2, 15]) {
         tour(nodes, all, plain);
         tour(nodes, Features::NONE, plain);
@@ -457,11 +371,7 @@ fn a_timer_that_pre_vote_defeats_leads_to_the_papers_raft_and_to_a_split_vote() 
         let last = |stage: &Stage| stage.story().episodes().last().unwrap().sentences.clone();
         assert_eq!(kind(&last(&stage).pop().unwrap().claim), "Prevented", "seed {seed}");
         for expected in [Suggestion::PaperRaft(raft_core::Feature::PreVote), Suggestion::Tie] {
-            assert_eq!(
-                stage.story().suggestion(&stage.cluster).as_ref(),
-                Some(&expected),
-                "seed {seed}"
-            );
+            assert_eq!(stage.story().suggestion(&stage.cluster).as_ref(), Some(&expected), "seed {seed}");
             follow(&mut stage, &expected);
         }
         let told = last(&stage);
@@ -491,10 +401,7 @@ fn a_rollback_drops_later_sentences() {
     stage.live.teller.roll_back(whole[1].began, &stage.live.journal);
     let kept = stage.story().episodes();
     assert_eq!((kept.len(), &kept[0]), (2, &whole[0]));
-    assert_eq!(
-        (&kept[1].sentences[..], kept[1].ended),
-        (&whole[1].sentences[..1], Some(whole[1].began))
-    );
+    assert_eq!((&kept[1].sentences[..], kept[1].ended), (&whole[1].sentences[..1], Some(whole[1].began)));
 
     stage.live.teller.roll_back(whole[0].began, &stage.live.journal);
     assert_eq!(stage.story().episodes(), []);
@@ -517,15 +424,9 @@ fn only_the_last_episodes_are_kept() {
 
 #[test]
 fn a_split_vote_is_offered_exactly_where_one_click_causes_it() {
-    for (nodes, down, is_offered) in [
-        (1, 0, false),
-        (3, 0, false),
-        (4, 0, true),
-        (5, 0, true),
-        (5, 2, true),
-        (5, 3, false),
-        (7, 1, true),
-    ] {
+    for (nodes, down, is_offered) in
+        [(1, 0, false), (3, 0, false), (4, 0, true), (5, 0, true), (5, 2, true), (5, 3, false), (7, 1, true)]
+    {
         for seed in 0..sweep::size(1, 20) {
             let mut scenario = calm(nodes, Features::default());
             scenario.settings.seed = seed;
@@ -533,9 +434,7 @@ fn a_split_vote_is_offered_exactly_where_one_click_causes_it() {
             stage.run(Duration::from_millis(1_000));
             let leader = stage.cluster.leader().unwrap().id;
             stage.act(
-                (1..=down)
-                    .map(|after| ToldAct::Crash(NodeId((leader.0 + after - 1) % nodes + 1)))
-                    .collect::<Vec<_>>(),
+                (1..=down).map(|after| ToldAct::Crash(NodeId((leader.0 + after - 1) % nodes + 1))).collect::<Vec<_>>(),
             );
             stage.run(Duration::from_millis(1_000));
             let case = format!("{down} of {nodes} are down, seed {seed}");

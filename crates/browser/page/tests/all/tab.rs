@@ -42,10 +42,7 @@ impl Tab {
     }
 
     fn at(virtual_now: Instant, nodes: Vec<NodeId>) -> Tab {
-        let clock = Clock::new(ClockSetting {
-            virtual_now,
-            ..ClockSetting::starting_at(0.0)
-        });
+        let clock = Clock::new(ClockSetting { virtual_now, ..ClockSetting::starting_at(0.0) });
         Tab {
             recorder: Recorder::new(nodes, clock),
             panel: Panel::default(),
@@ -115,8 +112,7 @@ impl Tab {
 
     /// Adds a record to the journal of the live run.
     pub(crate) fn write(&mut self, at: Instant, record: Record) {
-        self.recorder
-            .receive(ToRecorder::Journal(node::codec::encode(&(at, record))));
+        self.recorder.receive(ToRecorder::Journal(node::codec::encode(&(at, record))));
     }
 
     /// Records a person's push beside a node in the live run. Without a client, it waits in line.
@@ -144,10 +140,8 @@ impl Tab {
     /// Saves the shown run, and returns a tab that has opened the file.
     pub(crate) fn reopened(&mut self) -> Tab {
         self.send(ToRecorder::Do(Request::Export(ExportKind::File)));
-        let ((name, bytes), mut reader) = (
-            test_kit::page::files(&self.recorder.files.take_parts()).remove(0),
-            Tab::new(),
-        );
+        let ((name, bytes), mut reader) =
+            (test_kit::page::files(&self.recorder.files.take_parts()).remove(0), Tab::new());
         reader.send(ToRecorder::OpenFile { name, bytes });
         assert_eq!(reader.notices, [""; 0]);
         reader
@@ -160,10 +154,8 @@ impl Tab {
 
     /// Returns the card that a long press on a sentence opens.
     pub(crate) fn why_sentence(&mut self, sentence: &story::Sentence) -> Result<story::cards::WhyCard, String> {
-        let request = story::cards::CardRequest::Why {
-            question: Some(page::state::why::of_sentence(sentence)),
-            sentence: None,
-        };
+        let request =
+            story::cards::CardRequest::Why { question: Some(page::state::why::of_sentence(sentence)), sentence: None };
         Ok(node::codec::decode(&self.card(&request)?).unwrap())
     }
 

@@ -20,15 +20,8 @@ pub(crate) fn open(name: &str) -> Tab {
 
 /// Opens a lesson at a stored bookmark.
 pub(crate) fn open_at(name: &str, bookmark: page_protocol::Bookmark) -> Tab {
-    let path = format!(
-        "{}/../../../www/texts/en/lessons/{name}.txt",
-        env!("CARGO_MANIFEST_DIR")
-    );
-    let file = LessonFile {
-        name: name.to_owned(),
-        text: std::fs::read_to_string(path).unwrap(),
-        translation: None,
-    };
+    let path = format!("{}/../../../www/texts/en/lessons/{name}.txt", env!("CARGO_MANIFEST_DIR"));
+    let file = LessonFile { name: name.to_owned(), text: std::fs::read_to_string(path).unwrap(), translation: None };
     let mut tab = tab();
     learn(&mut tab, LearnRequest::Open(file, bookmark));
     tab
@@ -59,10 +52,7 @@ fn a_step_is_told_up_to_its_question_and_goes_on_after_the_answer() {
     assert!(asked.lanes.messages().all(|flight| flight.sent <= asked.until));
     look_at(&mut tab, asked.until);
     learn(&mut tab, LearnRequest::RunOn);
-    assert!(
-        tab.cue.is_none() && tab.story.is_none(),
-        "that would answer the question"
-    );
+    assert!(tab.cue.is_none() && tab.story.is_none(), "that would answer the question");
 
     learn(&mut tab, LearnRequest::Answer(NO_ANSWER));
     let cue = take_cue(&mut tab);

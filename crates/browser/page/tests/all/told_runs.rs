@@ -103,26 +103,16 @@ fn a_branch_tells_each_action_after_the_past_of_the_live_run() {
 
     let mut live = Teller::new(Instant(0), 3);
     for (at, act) in [(1, ToldAct::Start(ONE)), (FORK.0 + 1, ToldAct::Crash(NodeId(2)))] {
-        live.add(
-            Instant(at),
-            Record::Action(JournalAction::new(ActionId(1), Author::Person, act)),
-        );
+        live.add(Instant(at), Record::Action(JournalAction::new(ActionId(1), Author::Person, act)));
     }
     live.tell_before(told.until);
     assert_eq!(
-        text(&crate::sharing::story(&mut tab.reopened()))
-            .matches("You ")
-            .count(),
+        text(&crate::sharing::story(&mut tab.reopened())).matches("You ").count(),
         3,
         "a file keeps the authors"
     );
     let whole = told.after(&live.story, &Lanes::default());
-    let expected = [
-        "You started Node 1",
-        "You crashed the leader",
-        "You pushed 42",
-        "You started Node 1",
-    ];
+    let expected = ["You started Node 1", "You crashed the leader", "You pushed 42", "You started Node 1"];
     assert_eq!(headings(whole.story.episodes()), expected);
     assert_eq!(whole.first_own, 2);
 }
@@ -131,10 +121,7 @@ fn a_branch_tells_each_action_after_the_past_of_the_live_run() {
 fn the_cuts_of_one_gesture_share_an_episode_that_a_further_branch_keeps() {
     let mut tab = tab();
     look_at(&mut tab, FORK);
-    let settings = netem::LinkSettings {
-        cut: true,
-        ..netem::LinkSettings::PERFECT
-    };
+    let settings = netem::LinkSettings { cut: true, ..netem::LinkSettings::PERFECT };
     for (from, to) in [(1, 2), (2, 1), (1, 3), (3, 1)].map(|(from, to)| (NodeId(from), NodeId(to))) {
         tab.send(ToRecorder::Act(UserAction::SetLink { from, to, settings }));
     }
@@ -148,26 +135,17 @@ fn the_cuts_of_one_gesture_share_an_episode_that_a_further_branch_keeps() {
 #[test]
 fn a_branch_does_not_tell_an_earlier_wipe_again() {
     let mut tab = tab();
-    for (after, action) in [
-        (0, UserAction::Wipe(NodeId(2))),
-        (500_000, UserAction::Crash(NodeId(3))),
-    ] {
+    for (after, action) in [(0, UserAction::Wipe(NodeId(2))), (500_000, UserAction::Crash(NodeId(3)))] {
         look_at(&mut tab, Instant(FORK.0 + after));
         tab.send(ToRecorder::Act(action));
     }
     let sentences = checked_story(&mut tab).episodes.into_iter().flat_map(|it| it.sentences);
-    assert_eq!(
-        sentences.filter(|it| matches!(it.claim, Claim::Wiped { .. })).count(),
-        1
-    );
+    assert_eq!(sentences.filter(|it| matches!(it.claim, Claim::Wiped { .. })).count(), 1);
 }
 
 /// Cuts Node 1 off, or repairs its links.
 fn set_links(tab: &mut Tab, cut: bool) {
-    let settings = netem::LinkSettings {
-        cut,
-        ..netem::LinkSettings::PERFECT
-    };
+    let settings = netem::LinkSettings { cut, ..netem::LinkSettings::PERFECT };
     for (from, to) in [(1, 2), (2, 1), (1, 3), (3, 1)].map(|(from, to)| (NodeId(from), NodeId(to))) {
         tab.send(ToRecorder::Act(UserAction::SetLink { from, to, settings }));
     }
@@ -179,10 +157,7 @@ fn a_call_in_a_branch_reaches_only_its_side_until_the_repair() {
     look_at(&mut tab, FORK);
     set_links(&mut tab, true);
     let mut told = checked_story(&mut tab);
-    for (id, item, ending) in [
-        (1, 7, "1 of 3 nodes cannot elect one."),
-        (2, 19, "19 joins the queue on two nodes."),
-    ] {
+    for (id, item, ending) in [(1, 7, "1 of 3 nodes cannot elect one."), (2, 19, "19 joins the queue on two nodes.")] {
         look_at(&mut tab, told.until);
         let push = SimulatedFault::Call(NodeId(id), None, format!("push 1 {item}").parse().unwrap());
         tab.send(ToRecorder::Act(UserAction::Simulate(push)));
@@ -264,19 +239,13 @@ fn a_push_in_a_branch_follows_all_earlier_ones_that_its_side_has_after_a_repair(
         };
         assert_eq!(items_at_end(&mut tab), Vec::from_iter(0..count + 2), "seed {seed}");
         assert_eq!(told.journal.viewpoint(told.until).tickets, [], "seed {seed}");
-        assert_eq!(
-            text(&crate::sharing::story(&mut tab.reopened()))
-                .matches("You pushed")
-                .count() as i64,
-            count + 3
-        );
+        assert_eq!(text(&crate::sharing::story(&mut tab.reopened())).matches("You pushed").count() as i64, count + 3);
     }
 }
 
 fn answers(told: &ToldRun) -> usize {
     let all = told.episodes.iter().flat_map(|it| &it.sentences);
-    all.filter(|it| matches!(it.claim, Claim::Answered { result: Ok(_), .. }))
-        .count()
+    all.filter(|it| matches!(it.claim, Claim::Answered { result: Ok(_), .. })).count()
 }
 
 #[test]
@@ -284,10 +253,7 @@ fn a_branch_continues_the_clicks_that_wait_in_line_but_not_those_that_were_given
     let (mut tab, earlier) = (tab(), Instant(FORK.0 - 1_000));
     tab.push(earlier, 3, ONE, Some(0));
     tab.push(earlier, 4, ONE, None);
-    tab.write(
-        earlier,
-        Record::Action(JournalAction::new(ActionId(1), Author::Person, ToldAct::GiveUp)),
-    );
+    tab.write(earlier, Record::Action(JournalAction::new(ActionId(1), Author::Person, ToldAct::GiveUp)));
     tab.client_event(earlier, 0, ClientEvent::Cancelled);
     for (item, client) in [(7, Some(0)), (19, None), (5, None)] {
         tab.push(FORK, item, ONE, client);
@@ -297,14 +263,8 @@ fn a_branch_continues_the_clicks_that_wait_in_line_but_not_those_that_were_given
     let told = checked_story(&mut tab);
     look_at(&mut tab, told.until);
     assert_eq!(tab.cluster().node(ONE).unwrap().queues.queues[0].items, [7, 19, 5]);
-    assert_eq!(
-        (headings(&told.episodes), answers(&told)),
-        (vec!["You crashed Node 3"], 3)
-    );
-    assert_eq!(
-        [FORK, told.until].map(|at| told.journal.viewpoint(at).tickets.len()),
-        [3, 0]
-    );
+    assert_eq!((headings(&told.episodes), answers(&told)), (vec!["You crashed Node 3"], 3));
+    assert_eq!([FORK, told.until].map(|at| told.journal.viewpoint(at).tickets.len()), [3, 0]);
 }
 
 #[test]
@@ -316,10 +276,7 @@ fn the_calls_of_both_sides_each_get_their_ending_in_a_branch() {
     look_at(&mut tab, FORK);
     tab.send(ToRecorder::Act(UserAction::Crash(ONE)));
     let told = checked_story(&mut tab);
-    assert_eq!(
-        (headings(&told.episodes), answers(&told)),
-        (vec!["You crashed the leader"], 3)
-    );
+    assert_eq!((headings(&told.episodes), answers(&told)), (vec!["You crashed the leader"], 3));
 }
 
 #[test]
@@ -328,11 +285,7 @@ fn two_new_queues_on_two_sides_of_a_branch_keep_their_pushes() {
     look_at(&mut tab, FORK);
     set_links(&mut tab, true);
     for (id, number) in [(ONE, 8), (NodeId(2), 9)] {
-        let push = SimulatedFault::Call(
-            id,
-            Some(ftqueue::Label(number)),
-            format!("push 2 {number}").parse().unwrap(),
-        );
+        let push = SimulatedFault::Call(id, Some(ftqueue::Label(number)), format!("push 2 {number}").parse().unwrap());
         tab.send(ToRecorder::Act(UserAction::Simulate(push)));
     }
     let until = checked_story(&mut tab).until;
@@ -341,10 +294,7 @@ fn two_new_queues_on_two_sides_of_a_branch_keep_their_pushes() {
     let until = checked_story(&mut tab).until;
     look_at(&mut tab, until);
     let queues = tab.cluster().node(ONE).unwrap().queues.queues[1..].iter();
-    assert_eq!(
-        Vec::from_iter(queues.map(|it| (it.label.0, it.items.clone()))),
-        [(9, vec![9]), (8, vec![8])]
-    );
+    assert_eq!(Vec::from_iter(queues.map(|it| (it.label.0, it.items.clone()))), [(9, vec![9]), (8, vec![8])]);
 }
 
 #[test]
@@ -381,17 +331,11 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
     let told = checked_story(&mut tab);
     assert!(text(&told).contains("It cannot commit 7."));
     let mut sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
-    let stuck = sentences
-        .find(|it| matches!(it.claim, Claim::CannotCommit { .. }))
-        .unwrap();
+    let stuck = sentences.find(|it| matches!(it.claim, Claim::CannotCommit { .. })).unwrap();
     let answer = tab.why_sentence(stuck).unwrap().explanation.unwrap();
     assert!(answer.title.ends_with("not committed on Node 1?"), "{answer:#?}");
     assert_eq!(answer.causes[0].text, "Too few nodes hear from Node 1.");
-    let talk = |told: &ToldRun| {
-        told.lanes
-            .talks
-            .talk_at(told.until, &LIVE_NODES, told.until.since(FORK))
-    };
+    let talk = |told: &ToldRun| told.lanes.talks.talk_at(told.until, &LIVE_NODES, told.until.since(FORK));
     assert!(
         told.journal.viewpoint(told.until).tickets.len() == 1 && talk(&told).node == Some(ONE),
         "{:?}",
@@ -406,16 +350,11 @@ fn a_first_push_behind_a_cut_in_a_branch_is_stored_overwritten_and_sent_again() 
         (0, Some(("done".to_owned(), false)))
     );
     let mut sentences = told.episodes.iter().flat_map(|episode| &episode.sentences);
-    let overwrite = sentences
-        .find(|it| matches!(it.claim, Claim::Overwrites { .. }))
-        .unwrap();
+    let overwrite = sentences.find(|it| matches!(it.claim, Claim::Overwrites { .. })).unwrap();
     let answer = tab.why_sentence(overwrite).unwrap().explanation.unwrap();
     assert_eq!(answer.title, "Why did Node 1 overwrite “push 7”?");
     for cause in ["You sent “push 7”", " won term ", " was cut"] {
-        assert!(
-            answer.causes.iter().any(|it| it.text.contains(cause)),
-            "{cause}: {answer:#?}"
-        );
+        assert!(answer.causes.iter().any(|it| it.text.contains(cause)), "{cause}: {answer:#?}");
     }
     let story = text(&told);
     assert!(story.contains("overwrites 7") && story.contains("Your client resent it."));
@@ -460,14 +399,8 @@ fn the_runs_of_typed_logs_are_told() {
 fn the_runs_to_typed_votes_commit_indexes_and_crashes_are_told() {
     for (text, wanted) in [
         ("1 2 term 2 vote 1; 1 term 2 vote 2; 1 term 2 vote 2", LogsRun::History),
-        (
-            "1 2 4 crashed; 1 2 term 4 vote 1 commit 1; 1 2; 1; 1 3",
-            LogsRun::History,
-        ),
-        (
-            "1 2 crashed; 1; 1 3",
-            LogsRun::Commit(page_protocol::LogCell { row: 0, index: 2 }),
-        ),
+        ("1 2 4 crashed; 1 2 term 4 vote 1 commit 1; 1 2; 1; 1 3", LogsRun::History),
+        ("1 2 crashed; 1; 1 3", LogsRun::Commit(page_protocol::LogCell { row: 0, index: 2 })),
     ] {
         let (mut tab, question) = (tab(), Question::RunLogs(text.to_owned(), wanted));
         tab.send(ToRecorder::Ask { number: 1, question });
@@ -509,10 +442,7 @@ fn a_person_who_acts_in_a_prepared_run_has_not_made_its_earlier_actions() {
         look_at(&mut tab, if is_at_once { Instant(0) } else { until });
         tab.send(ToRecorder::Act(UserAction::Submit("create_queue 7".parse().unwrap())));
         let told = checked_story(&mut tab);
-        assert_eq!(
-            headings(&told.episodes),
-            ["Nodes 1, 2 and 3 start", "You asked for a new queue"]
-        );
+        assert_eq!(headings(&told.episodes), ["Nodes 1, 2 and 3 start", "You asked for a new queue"]);
     }
 }
 
@@ -538,10 +468,7 @@ fn faults_and_calls_begin_the_episodes_of_a_seed() {
     let mut all = String::new();
     for seed in 0..sweep::size(1, 6) {
         let mut tab = tab();
-        let options = ScenarioOptions {
-            seconds: Some(5),
-            ..ScenarioOptions::default()
-        };
+        let options = ScenarioOptions { seconds: Some(5), ..ScenarioOptions::default() };
         open(&mut tab, &Scenario::drawn(seed, options));
         let told = checked_story(&mut tab);
         assert_reader_is_not_named(&told);
@@ -560,12 +487,8 @@ fn a_branch_of_a_seed_keeps_the_cuts_of_its_instant() {
     let mut branches = 0;
     for seed in 0..4 {
         let mut tab = tab();
-        let options = ScenarioOptions {
-            nodes: Some(5),
-            seconds: Some(4),
-            every_fault: true,
-            ..ScenarioOptions::default()
-        };
+        let options =
+            ScenarioOptions { nodes: Some(5), seconds: Some(4), every_fault: true, ..ScenarioOptions::default() };
         open(&mut tab, &Scenario::drawn(seed, options));
         let recorded: ToldRun = codec::decode(&tab.story.take().unwrap()).unwrap();
         assert!(!recorded.is_what_if);
@@ -580,15 +503,9 @@ fn a_branch_of_a_seed_keeps_the_cuts_of_its_instant() {
         tab.send(ToRecorder::Act(UserAction::Submit("create_queue 99".parse().unwrap())));
         let told: ToldRun = codec::decode(&tab.story.take().unwrap()).unwrap();
         assert!(told.is_what_if && told.run != recorded.run);
-        let own = told
-            .episodes
-            .iter()
-            .filter(|it| it.began >= at && !it.heading.is_empty() && it.title != "many requests");
-        assert_eq!(
-            own.map(|it| &it.heading).collect::<Vec<_>>(),
-            ["You asked for a new queue"],
-            "seed {seed}"
-        );
+        let own =
+            told.episodes.iter().filter(|it| it.began >= at && !it.heading.is_empty() && it.title != "many requests");
+        assert_eq!(own.map(|it| &it.heading).collect::<Vec<_>>(), ["You asked for a new queue"], "seed {seed}");
         for later in [at, told.until] {
             look_at(&mut tab, later);
             assert_eq!(cuts(&tab), before, "seed {seed} at {later}");
@@ -615,18 +532,9 @@ fn a_failure_is_told_up_to_its_violation() {
         let last = told.episodes.last().unwrap();
         assert_eq!((told.until, last.began), (violated, violated));
         let is_step = page_protocol::restates_rule(violation.guarantee);
-        assert_eq!(
-            last.heading,
-            if is_step {
-                "A node takes a wrong step"
-            } else {
-                "A guarantee is violated"
-            }
-        );
+        assert_eq!(last.heading, if is_step { "A node takes a wrong step" } else { "A guarantee is violated" });
         assert!(told.episodes.len() > 1);
-        let [Sentence { claim, .. }] = &last.sentences[..] else {
-            panic!("{last:?}")
-        };
+        let [Sentence { claim, .. }] = &last.sentences[..] else { panic!("{last:?}") };
         assert_matches!(claim, Claim::Violated { guarantee, .. } if *guarantee == violation.guarantee);
     }
 }
@@ -637,11 +545,7 @@ fn a_violation_names_its_guarantee_and_its_nodes_in_few_words_of_each_language()
     let mut forms = BTreeSet::new();
     for first_seed in [0, 100, 200] {
         let failing = (first_seed..first_seed + 100).find_map(|seed| {
-            let options = ScenarioOptions {
-                nodes: Some(3),
-                seconds: Some(3),
-                ..ScenarioOptions::default()
-            };
+            let options = ScenarioOptions { nodes: Some(3), seconds: Some(3), ..ScenarioOptions::default() };
             let mut scenario = Scenario::drawn(seed, options);
             scenario.settings.rules = Rules::without(Rule::FullMajority);
             Some((sim::run(&scenario, |_| true).violation?, scenario))
@@ -650,20 +554,14 @@ fn a_violation_names_its_guarantee_and_its_nodes_in_few_words_of_each_language()
         open(&mut tab, &scenario);
         let told: ToldRun = codec::decode(&tab.story.take().unwrap()).unwrap();
         let claim = &told.episodes.last().unwrap().sentences[0].claim;
-        let Claim::Violated { guarantee, node, rival } = *claim else {
-            panic!("{claim:?}")
-        };
+        let Claim::Violated { guarantee, node, rival } = *claim else { panic!("{claim:?}") };
         assert_eq!(guarantee, violation.guarantee);
         assert!(violation.node.is_none() || node == violation.node, "{violation}");
         assert_eq!(rival.is_some(), guarantee == Guarantee::ElectionSafety, "{violation}");
         forms.insert(claim.to_string());
     }
     let nodes = [(None, None), (Some(ONE), None), (Some(ONE), Some(NodeId(2)))];
-    let guarantees = [
-        Guarantee::NoVoteForAWorseLog,
-        Guarantee::NoVoteForAWorseLog,
-        Guarantee::ElectionSafety,
-    ];
+    let guarantees = [Guarantee::NoVoteForAWorseLog, Guarantee::NoVoteForAWorseLog, Guarantee::ElectionSafety];
     for ((node, rival), guarantee) in nodes.into_iter().zip(guarantees) {
         let claim = Claim::Violated { guarantee, node, rival };
         assert_eq!(claim.actor(), node);
@@ -688,19 +586,8 @@ fn the_saved_run_of_real_nodes_is_told() {
 #[test]
 fn each_of_several_equal_items_has_its_own_push_as_its_cause() {
     use page::state::why::{occurrence, of_item};
-    let lines = [
-        "create_queue 7",
-        "push 1 42",
-        "push 1 42",
-        "pop 1",
-        "push 1 7",
-        "push 1 42",
-        "push 1 42",
-    ];
-    let mut tab = Tab::watching(
-        &live_run(12, &Vec::from_iter((2..).zip(lines.map(test_kit::runs::submit)))),
-        0,
-    );
+    let lines = ["create_queue 7", "push 1 42", "push 1 42", "pop 1", "push 1 7", "push 1 42", "push 1 42"];
+    let mut tab = Tab::watching(&live_run(12, &Vec::from_iter((2..).zip(lines.map(test_kit::runs::submit)))), 0);
     look_at(&mut tab, Instant(1_100_000));
     let queue = &tab.cluster().node(ONE).unwrap().queues.queues[0];
     let tenth_of = |position: usize| {

@@ -27,8 +27,5 @@ fn a_lost_push_from_before_a_reload_is_named() {
     // The page recovers a cluster without any log by itself.
     actions.push((35, UserAction::Recover));
     let verdict = Tab::watching(&live_run(60, &actions), RELOAD as usize).verdict();
-    assert!(
-        verdict.starts_with("✗ push 1 99 was committed and is gone"),
-        "{verdict}"
-    );
+    assert!(verdict.starts_with("✗ push 1 99 was committed and is gone"), "{verdict}");
 }

@@ -37,10 +37,7 @@ pub(super) fn boots_of(recording: &Recording) -> Boots {
                     emptied.insert(node);
                 }
                 // A node that runs on in a branch does not start there.
-                TapeSegment::Began {
-                    origin: Origin::State(state),
-                    ..
-                } if started.insert((node, boot)) => {
+                TapeSegment::Began { origin: Origin::State(state), .. } if started.insert((node, boot)) => {
                     let has_lost_data = emptied.remove(&node);
                     let found = Node::load(&state).ok().and_then(|it| Boot::of(it, has_lost_data));
                     boots.extend(found.map(|found| ((node, boot), found)));

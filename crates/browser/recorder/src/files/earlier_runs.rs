@@ -20,11 +20,7 @@ pub(super) struct EarlierRuns {
 /// Returns the sections that lead to the saved instant of a run. With `None` for `saved`, there is no room for any.
 pub(super) fn earlier_runs(recording: &Recording, run: &Run, at: Instant, saved: Option<&SavedRun>) -> EarlierRuns {
     let mut earlier = EarlierRuns::default();
-    let shown = if run.branch.is_some() {
-        run
-    } else {
-        recording.run_at(run, at)
-    };
+    let shown = if run.branch.is_some() { run } else { recording.run_at(run, at) };
     let Some(mut root) = with_ancestors(recording, shown).map(|runs| runs[0]) else {
         return earlier;
     };

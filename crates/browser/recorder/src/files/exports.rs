@@ -116,13 +116,7 @@ struct Saving {
 
 impl Saving {
     fn whole(run: RunId, at: Instant, question: Option<u32>) -> Saving {
-        Saving {
-            run,
-            at,
-            from: Instant(0),
-            earlier_tries: 0,
-            question,
-        }
+        Saving { run, at, from: Instant(0), earlier_tries: 0, question }
     }
 
     /// Returns the next try: it leaves out half of what came before the shown instant.
@@ -184,10 +178,7 @@ impl RunFiles {
         let begins = story_begins(recording, run);
         let exports = |format: Format, suffix: &str, mime: &'static str| {
             let events = events_of(recording, run);
-            let label = run.label().map(|text| RunEventKind::FaultBegan {
-                fault: LABEL_FAULT,
-                text,
-            });
+            let label = run.label().map(|text| RunEventKind::FaultBegan { fault: LABEL_FAULT, text });
             let work = move |out: Written, yielder: Rc<Yielder>| async move {
                 let mut exporter = format.exporter(out);
                 if let Some(what) = label {
@@ -228,10 +219,7 @@ impl RunFiles {
     /// Answers a script's question for the trace: all events of the shown run that nodes reported, as JSON.
     pub(crate) fn trace(&mut self, recording: &mut Recording, number: u32) {
         let run = recording.run_shown();
-        let (events, head) = (
-            events_of(recording, run),
-            format::trace_head(run.checked_run.tape.kept_from()),
-        );
+        let (events, head) = (events_of(recording, run), format::trace_head(run.checked_run.tape.kept_from()));
         let work = |mut out: Written, yielder: Rc<Yielder>| async move {
             let write = |event: &RunEvent| {
                 let Some(reported) = format::reported(event) else {
@@ -267,10 +255,7 @@ impl RunFiles {
             events.replay(&yielder, write).await
         };
         let begins = story_begins(recording, run);
-        let name = format!(
-            "{}.txt",
-            beginning(&run.labelled(&format!("node-{}-activity", node.0)), begins)
-        );
+        let name = format!("{}.txt", beginning(&run.labelled(&format!("node-{}-activity", node.0)), begins));
         let title = format!("the activity of {node}");
         self.start_export(recording, Export::new(&title, file(name, "text/plain", begins), work));
     }
@@ -284,11 +269,7 @@ impl RunFiles {
         let run = recording.runs.get(&saving.run);
         let saved = run.and_then(|run| Some((run, saved_run(recording, run, at, from, Instant::NEVER)?)));
         let Some((run, saved)) = saved else {
-            return refuse(
-                recording,
-                question,
-                "The run cannot be saved: it was deleted.".to_owned(),
-            );
+            return refuse(recording, question, "The run cannot be saved: it was deleted.".to_owned());
         };
         let earlier = earlier_runs(recording, run, at, (saving.earlier_tries == 0).then_some(&saved));
         let begins = from.max(story_begins(recording, run)).max(earlier.begins);
@@ -372,10 +353,7 @@ impl RunFiles {
             }
             (Ok(()), Target::Link(begins)) => {
                 if begins.get() > Instant(0) {
-                    recording.notify(format!(
-                        "The link has the run from {} on.",
-                        trace::seconds(begins.get())
-                    ));
+                    recording.notify(format!("The link has the run from {} on.", trace::seconds(begins.get())));
                 }
                 let link = String::from_utf8_lossy(&written).into_owned();
                 recording.out.push(FromRecorder::Link(link));
@@ -419,9 +397,7 @@ impl RunFiles {
 
     /// Has the page save a file that ends with these bytes.
     pub(crate) fn save_file(&mut self, name: String, mime: &'static str, bytes: Vec<u8>) {
-        self.exports
-            .parts
-            .extend([FilePart::Bytes(bytes), FilePart::End { name, mime }]);
+        self.exports.parts.extend([FilePart::Bytes(bytes), FilePart::End { name, mime }]);
     }
 
     /// Saves a node's state at the shown instant as a JSON file.
@@ -505,11 +481,7 @@ impl Export {
     ) -> Export {
         let written = Written::default();
         let out = written.clone();
-        Export {
-            to,
-            written,
-            task: Task::new(title, |yielder| work(out, yielder)),
-        }
+        Export { to, written, task: Task::new(title, |yielder| work(out, yielder)) }
     }
 }
 
@@ -520,12 +492,7 @@ pub(super) const LOST_ITS_ROOT: &str = "This branch cannot be saved or shared: t
      You can still export its events.";
 
 fn file(name: String, mime: &'static str, begins: Instant) -> Target {
-    Target::File {
-        name,
-        mime,
-        begins,
-        saves: None,
-    }
+    Target::File { name, mime, begins, saves: None }
 }
 
 /// Adds the first second of a file to its name, unless the file starts at 0.

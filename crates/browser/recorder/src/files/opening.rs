@@ -84,16 +84,10 @@ impl RunFiles {
     pub(crate) fn open_link(&mut self, recording: &mut Recording, link: &str) {
         // An episode is only watched, and its link brings it back, so it needs none of the person's room.
         let is_episode = episode_link::is_one(link);
-        let (bytes_max, room) = if is_episode {
-            (episode_link::READ_LETTERS_MAX, RUNS_MAX)
-        } else {
-            (LINK_BYTES_MAX, recording.room())
-        };
+        let (bytes_max, room) =
+            if is_episode { (episode_link::READ_LETTERS_MAX, RUNS_MAX) } else { (LINK_BYTES_MAX, recording.room()) };
         let base64 = (link.len() <= bytes_max).then(|| link.to_owned());
-        let from = Source {
-            name: "The link".to_owned(),
-            unaffected: "Your own cluster runs as usual",
-        };
+        let from = Source { name: "The link".to_owned(), unaffected: "Your own cluster runs as usual" };
         let work = |yielder: Rc<Yielder>| async move {
             let mut opened = runs_of_link(&base64.ok_or(RunFileError::LongLink)?, room, &yielder).await?;
             for run in &mut opened.runs {
@@ -326,12 +320,7 @@ pub(super) async fn runs_of_file(
     check_room(1 + head.branches.len(), room)?;
     let mut runs = vec![rebuild_first_run(opened, before, yielder).await?];
     let is_cut = rebuild_branches(&mut runs, opened, yielder).await;
-    Ok(OpenedRuns {
-        runs,
-        at: head.at,
-        saved: Some((head.clone(), opened.build.clone())),
-        is_cut,
-    })
+    Ok(OpenedRuns { runs, at: head.at, saved: Some((head.clone(), opened.build.clone())), is_cut })
 }
 
 /// Checks that so many more runs fit.

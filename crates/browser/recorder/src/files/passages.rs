@@ -24,23 +24,17 @@ pub(crate) fn link_to_passage(
 ) -> Result<Option<Link>, String> {
     const GONE: &str = "This episode is older than the recorded part of the run.";
     let (shown, until) = end_of(recording, recording.runs.get(&passage.run).ok_or(GONE)?, passage);
-    let mut runs = with_ancestors(recording, shown)
-        .filter(|_| !recording.has_lost_its_root(shown))
-        .ok_or(LOST_ITS_ROOT)?;
+    let mut runs =
+        with_ancestors(recording, shown).filter(|_| !recording.has_lost_its_root(shown)).ok_or(LOST_ITS_ROOT)?;
     let (root, root_until) = (runs[0], recording.root_at(shown, until));
     let fork = what_if.map_or(until, |(_, branch)| branch.left());
     // A recovery begins its run, and comes before the first state of a node.
-    let recovered = root
-        .recovered_at()
-        .filter(|at| passage.from <= *at && root.first() <= *at);
+    let recovered = root.recovered_at().filter(|at| passage.from <= *at && root.first() <= *at);
     let first = recovered.unwrap_or_else(|| root.first_state());
     if fork < first {
         return Err(GONE.to_owned());
     }
-    let (from, root_from) = (
-        passage.from.max(first),
-        just_before(passage.from).min(root_until).min(fork).max(first),
-    );
+    let (from, root_from) = (passage.from.max(first), just_before(passage.from).min(root_until).min(fork).max(first));
     let mut ends: Vec<_> = runs[1..].iter().map(|run| run.left()).chain([until]).collect();
     runs.extend(what_if.map(|(_, branch)| branch));
     ends.extend(what_if.map(|(_, branch)| branch.end()));
@@ -62,19 +56,14 @@ pub(crate) fn link_to_passage(
     let describe = |(run, until): (&&Run, _)| Linked {
         from,
         until,
-        change: what_if
-            .filter(|(_, branch)| branch.id == run.id)
-            .map(|(change, _)| change),
+        change: what_if.filter(|(_, branch)| branch.id == run.id).map(|(change, _)| change),
         recall: passage.recall.clone(),
         ..Linked::default()
     };
     let mut linked: Vec<Linked> = runs.iter().zip(ends).map(describe).collect();
     add_earlier_calls(&mut linked[0], root, root_from, &mut saved);
     let key = if what_if.is_some() { "what-if" } else { "episode" };
-    Ok(episode_link::write(saved, linked).map(|text| Link {
-        fragment: format!("{key}={text}"),
-        from,
-    }))
+    Ok(episode_link::write(saved, linked).map(|text| Link { fragment: format!("{key}={text}"), from }))
 }
 
 /// Returns the run in which a passage ends, and its last instant. One that has nothing to tell after a rollback ends before that.
@@ -97,16 +86,11 @@ fn add_earlier_calls(linked: &mut Linked, root: &Run, first: Instant, saved: &mu
         linked.open_calls = root.in_progress(first).calls;
     }
     let known = root.linked.iter().flat_map(|own| &own.results);
-    linked.results = known
-        .filter(|(at, ..)| first < *at && *at <= linked.until)
-        .cloned()
-        .collect();
+    linked.results = known.filter(|(at, ..)| first < *at && *at <= linked.until).cloned().collect();
     let mut begun = BTreeSet::new();
     let earlier = saved.client_events.extract_if(.., |(_, client, event)| {
         begun.extend(matches!(event, ClientEvent::Invoked(_)).then_some(*client));
         !begun.contains(client)
     });
-    linked
-        .results
-        .extend(earlier.filter(|(.., event)| !matches!(event, ClientEvent::Sent(..))));
+    linked.results.extend(earlier.filter(|(.., event)| !matches!(event, ClientEvent::Sent(..))));
 }

@@ -110,10 +110,7 @@ impl RunFiles {
         if !std::mem::take(&mut persisted.is_outdated) && trees == persisted.written {
             return;
         }
-        let packings: Vec<Packing> = trees
-            .iter()
-            .map(|tree| Packing::of(recording, tree, &persisted.files))
-            .collect();
+        let packings: Vec<Packing> = trees.iter().map(|tree| Packing::of(recording, tree, &persisted.files)).collect();
         let taken: usize = persisted.unrestored.iter().map(|root| root.file.len()).sum();
         let bytes_max = persisted.bytes_max.saturating_sub(taken);
         let task = Task::new("the runs for the next visit", |yielder| async move {
@@ -172,10 +169,7 @@ impl PersistedRuns {
                 let (root, run) = earlier.find_map(|(root, earlier)| Some((root, earlier.number_of(parent)?)))?;
                 Some(((self.unrestored.len() + root) as u32, run, at))
             });
-            roots.push(KeptRoot {
-                branched_from,
-                file: file.bytes.to_vec(),
-            });
+            roots.push(KeptRoot { branched_from, file: file.bytes.to_vec() });
         }
         // A failed write can have damaged its file, so the next one must not replace the other file.
         self.number = self.on_disk + 1;

@@ -57,12 +57,7 @@ impl ReplayedRun {
         let opened = run_file::read(bytes)?;
         let mut recording = without_page(opened.head.members);
         open_saved(&mut recording, "The file", &opened)?;
-        Ok(ReplayedRun {
-            recording,
-            build: opened.build,
-            at: opened.head.at,
-            hash: opened.head.hash,
-        })
+        Ok(ReplayedRun { recording, build: opened.build, at: opened.head.at, hash: opened.head.hash })
     }
 
     /// Rebuilds the run of a file, which may also be a saved simulation.
@@ -76,12 +71,7 @@ impl ReplayedRun {
         let recording = open_recording(bytes)?;
         let (run, at) = recording.shown();
         let (hash, build) = (recording.hash_at(run, at), crate::BUILD.to_owned());
-        Ok(ReplayedRun {
-            recording,
-            at,
-            hash,
-            build,
-        })
+        Ok(ReplayedRun { recording, at, hash, build })
     }
 
     /// Returns the first and the last instant of the run that the file shows.
@@ -106,10 +96,7 @@ impl ReplayedRun {
 
     /// Like [`ReplayedRun::each_event`], with a [`trace::RunEventKind::Changed`] for each step that changes a node.
     pub fn each_event_with_changes(&self, goes_on: impl FnMut(&RunEvent) -> bool) {
-        replay(
-            events_of(&self.recording, self.recording.run_shown()).with_changes(),
-            goes_on,
-        );
+        replay(events_of(&self.recording, self.recording.run_shown()).with_changes(), goes_on);
     }
 
     /// Returns a hash of all nodes at an instant, in virtual microseconds, of the run that the file shows.
@@ -139,11 +126,7 @@ impl ReplayedRun {
 
     /// Returns how much memory the tapes take, in bytes.
     pub fn bytes(&self) -> usize {
-        self.recording
-            .runs
-            .values()
-            .map(|run| run.checked_run.tape.bytes())
-            .sum()
+        self.recording.runs.values().map(|run| run.checked_run.tape.bytes()).sum()
     }
 
     /// Passes the events of the run that the file shows to `goes_on`, in order, until it returns false.

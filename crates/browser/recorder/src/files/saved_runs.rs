@@ -36,11 +36,7 @@ pub(crate) fn saved_run(
     until: Instant,
 ) -> Option<SavedRun> {
     // The live run can continue from another one, but its own tape is enough to rebuild it. Earlier instants are on the other's tape.
-    let shown = if run.branch.is_some() {
-        run
-    } else {
-        recording.run_at(run, at)
-    };
+    let shown = if run.branch.is_some() { run } else { recording.run_at(run, at) };
     let mut runs = with_ancestors(recording, shown)?;
     let compared = recording.view.compared.and_then(|id| recording.runs.get(&id));
     let compared = compared.and_then(|other| Some((other.id, with_ancestors(recording, other)?)));
@@ -94,16 +90,9 @@ pub(super) fn saved_tree(
     let within = root.left().max(from)..=until;
     // The consequences of a gap can come later.
     let is_saved = |at: &Instant, key: &str| within.contains(at) || key.starts_with(GAP) && *at <= until;
-    let scenario = root
-        .scenario
-        .as_ref()
-        .and_then(|scenario| sim::file::write(scenario).ok());
-    let frames = runs[1..]
-        .iter()
-        .filter_map(|run| Some(run.branch.as_ref()?.frames.clone()));
-    let in_progress = runs[1..]
-        .iter()
-        .filter_map(|run| Some(run.branch.as_ref()?.in_progress.clone()));
+    let scenario = root.scenario.as_ref().and_then(|scenario| sim::file::write(scenario).ok());
+    let frames = runs[1..].iter().filter_map(|run| Some(run.branch.as_ref()?.frames.clone()));
+    let in_progress = runs[1..].iter().filter_map(|run| Some(run.branch.as_ref()?.in_progress.clone()));
     let branches_only = runs[1..].iter().filter_map(|run| run.branch.as_ref());
     let never_guess = branches_only.map(|branch| !branch.world.settings().lets_nodes_guess());
     let mut requests = root.made_requests();
@@ -128,29 +117,17 @@ pub(super) fn saved_tree(
             frames: frames.collect(),
             never_guess: never_guess.collect(),
         },
-        root: scenario.map_or_else(
-            || Root::Segments(root.checked_run.tape.reader(from, until)),
-            Root::Scenario,
-        ),
+        root: scenario.map_or_else(|| Root::Segments(root.checked_run.tape.reader(from, until)), Root::Scenario),
         ablations: root.checked_run.tape.ablations.until(until),
         alterations: root.checked_run.tape.ablations.alterations_until(until).collect(),
         client_events: root.client_events().filter(|(at, ..)| within.contains(at)).collect(),
         journals: Journals {
-            first: (root.journal.is_some() || root.branch.is_some()).then(|| {
-                recording
-                    .journal(root, None, until)
-                    .between(from.max(just_before(root.first())), until)
-            }),
-            marks: runs[1..]
-                .iter()
-                .filter_map(|run| Some(run.branch.as_ref()?.marks.clone()))
-                .collect(),
+            first: (root.journal.is_some() || root.branch.is_some())
+                .then(|| recording.journal(root, None, until).between(from.max(just_before(root.first())), until)),
+            marks: runs[1..].iter().filter_map(|run| Some(run.branch.as_ref()?.marks.clone())).collect(),
         },
         node_names: runs[runs.len() - 1].node_names.clone(),
-        unanswered: Unanswered {
-            branches: in_progress.collect(),
-            requests,
-        },
+        unanswered: Unanswered { branches: in_progress.collect(), requests },
     }
 }
 
@@ -201,9 +178,9 @@ pub(super) async fn rebuild_first_run(
                 let scenario = sim::file::read(&bytes).map_err(RunFileError::Scenario)?;
                 run = Run::of_scenario(&members, id, cut(&head.name), scenario, yielder).await;
             }
-            RunFilePart::Segments(segment) => run
-                .replay_next(segment)
-                .map_err(|what| RunFileError::Wrong(what).in_file_of(&opened.build))?,
+            RunFilePart::Segments(segment) => {
+                run.replay_next(segment).map_err(|what| RunFileError::Wrong(what).in_file_of(&opened.build))?
+            }
             RunFilePart::Unanswered(unanswered) => run.requests = unanswered.requests,
             RunFilePart::Journals(journals) => run.journal = journals.first,
             RunFilePart::Ablations(rules) => run.checked_run.tape.ablations.add(rules),
@@ -217,9 +194,7 @@ pub(super) async fn rebuild_first_run(
                 }
             }
         }
-        yielder
-            .pause(yielder.done().max(CHECKING + (0.99 - CHECKING) * read))
-            .await;
+        yielder.pause(yielder.done().max(CHECKING + (0.99 - CHECKING) * read)).await;
     }
     run.open();
     while run.work(1 << 16) || run.checked_run.tape.skip_awaited_node() {}
@@ -284,10 +259,7 @@ pub(super) fn differs_notice(name: &str, build: &str, this_build: &str) -> Strin
             " To see the original, open it with the FTQueue version that recorded it.".to_owned(),
         ),
         build if build == this_build => ("comes from this very build".to_owned(), String::new()),
-        build => (
-            format!("comes from build {build}"),
-            format!(" To see the original, open it with build {build}."),
-        ),
+        build => (format!("comes from build {build}"), format!(" To see the original, open it with build {build}.")),
     };
     format!(
         "{name} {origin}. This build ({this_build}) rebuilds another state, so what you see can differ from what was saved.{help}"
@@ -343,11 +315,7 @@ mod tests {
         for (build, origin, help) in [
             ("c0ffee", "comes from build c0ffee.", "open it with build c0ffee."),
             ("beef", "comes from this very build.", "differ from what was saved."),
-            (
-                UNKNOWN_BUILD,
-                "does not say which build",
-                "the FTQueue version that recorded it.",
-            ),
+            (UNKNOWN_BUILD, "does not say which build", "the FTQueue version that recorded it."),
         ] {
             let text = notice(build);
             assert!(text.contains(origin) && text.ends_with(help), "{text}");

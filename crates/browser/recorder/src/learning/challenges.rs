@@ -34,11 +34,7 @@ impl Learning {
     /// Adds an action to the attempt, if a challenge is shown. Returns whether one is.
     pub(super) fn act_in_challenge(&mut self, recording: &mut Recording, action: &UserAction) -> bool {
         let (shown, at) = (recording.view.run, recording.shown().1);
-        let Some(open) = self
-            .open
-            .as_mut()
-            .filter(|open| open.is_challenge() && open.run == Some(shown))
-        else {
+        let Some(open) = self.open.as_mut().filter(|open| open.is_challenge() && open.run == Some(shown)) else {
             return false;
         };
         if open.lesson.is_dare() {
@@ -53,9 +49,7 @@ impl Learning {
         } else {
             let (at, before) = (at.max(played.at), open.bookmark.attempt.clone());
             let position = before.partition_point(|(other, _)| *other <= at);
-            open.bookmark
-                .attempt
-                .insert(position, (at, with_links_of(&open.script, action)));
+            open.bookmark.attempt.insert(position, (at, with_links_of(&open.script, action)));
             if count_actions(&before) != count_actions(&open.bookmark.attempt) {
                 open.earlier_attempts.push(before);
             }
@@ -88,11 +82,7 @@ impl Learning {
 
     /// Builds the attempt again if it has changed, and judges it if it has changed or grown.
     pub(crate) fn judge_challenge(&mut self, recording: &mut Recording) {
-        let Some(open) = self
-            .open
-            .as_ref()
-            .filter(|open| open.is_challenge() && !open.lesson.is_dare())
-        else {
+        let Some(open) = self.open.as_ref().filter(|open| open.is_challenge() && !open.lesson.is_dare()) else {
             return;
         };
         if open.judged_until.is_none() {
@@ -122,10 +112,7 @@ impl Learning {
             can_undo: actions > 0 || !open.earlier_attempts.is_empty(),
         });
         open.judged_until = Some(end);
-        let was_solved = open
-            .judge
-            .replace(judge)
-            .is_some_and(|before| before.solved_at.is_some());
+        let was_solved = open.judge.replace(judge).is_some_and(|before| before.solved_at.is_some());
         let has_acted = std::mem::take(&mut open.has_acted);
         let from = recording.shown().1;
         open.unseen_goal = solved_at.filter(|_| !was_solved || open.unseen_goal.is_some());
@@ -146,9 +133,8 @@ impl Learning {
     }
 
     pub(super) fn keep_solution(&mut self, recording: &mut Recording, actions: u32, at: Instant) {
-        let saved = self
-            .lesson_run(recording)
-            .and_then(|run| saved_run(recording, run, at, Instant(0), Instant::NEVER));
+        let saved =
+            self.lesson_run(recording).and_then(|run| saved_run(recording, run, at, Instant(0), Instant::NEVER));
         let write = |saved| task::run_to_completion(run_file::write_in_steps(saved, &Yielder::default(), 1.0)).ok();
         if let (Some(bytes), Some(open)) = (saved.and_then(write), &mut self.open) {
             open.bookmark.best = Some((actions, run_file::to_base64(&bytes)));
@@ -162,16 +148,9 @@ pub(super) fn with_links_of(script: &[(Instant, UserAction)], action: &UserActio
         return action.clone();
     };
     let prepared = script.iter().rev().find_map(|(_, earlier)| match *earlier {
-        UserAction::SetLink {
-            from: one,
-            to: other,
-            settings,
-        } if (one, other) == (from, to) => Some(settings),
+        UserAction::SetLink { from: one, to: other, settings } if (one, other) == (from, to) => Some(settings),
         _ => None,
     });
-    let settings = LinkSettings {
-        cut: settings.cut,
-        ..prepared.unwrap_or_default()
-    };
+    let settings = LinkSettings { cut: settings.cut, ..prepared.unwrap_or_default() };
     UserAction::SetLink { from, to, settings }
 }

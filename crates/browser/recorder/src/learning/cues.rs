@@ -37,11 +37,7 @@ impl Cues {
             return recording.look(Some(if kind == CueKind::Preview { from } else { until }));
         }
         recording.view.on_route = (!route.stops.is_empty()).then_some(route.from);
-        self.last = Some(Cue {
-            number: self.number,
-            kind,
-            route,
-        });
+        self.last = Some(Cue { number: self.number, kind, route });
     }
 
     /// Sends the last cue as soon as the page has the story.
@@ -66,13 +62,7 @@ impl Learning {
                 _ if open.is_challenge() || open.runs_on => (Instant::NEVER, Instant::NEVER),
                 _ => (excerpt.at, excerpt.end),
             };
-            Some(StoryLimit {
-                run: open.run?,
-                told_until,
-                drawn_until,
-
-                is_asked: open.open_question().is_some(),
-            })
+            Some(StoryLimit { run: open.run?, told_until, drawn_until, is_asked: open.open_question().is_some() })
         });
         recording.limit_story(limit);
     }

@@ -136,11 +136,7 @@ impl Learning {
             allowed: allowed.copied().collect(),
             can_undo: !open.turns.all.is_empty() || !open.earlier_turns.is_empty(),
         });
-        judge
-            .view
-            .dare
-            .iter_mut()
-            .for_each(|dare| dare.is_solution = is_solution);
+        judge.view.dare.iter_mut().for_each(|dare| dare.is_solution = is_solution);
         (open.judge, open.unseen_goal) = (Some(judge), is_won.then_some(end));
         let all = [&open.script[..], &moves, attempt.proof()].concat();
         let is_best = is_won && !is_solution && open.bookmark.best.as_ref().is_none_or(|(best, _)| actions < *best);

@@ -28,27 +28,20 @@ impl Learning {
         let recorded = &self.open.as_ref()?.recorded;
         if let Some(first) = recorded.keys().next() {
             let forks: usize = recorded.keys().map(|id| recording.forks_of(*id).count()).sum();
-            let has_same_notes = recorded
-                .iter()
-                .all(|(id, notes)| recording.runs.get(id).is_some_and(|run| run.notes == *notes));
+            let has_same_notes =
+                recorded.iter().all(|(id, notes)| recording.runs.get(id).is_some_and(|run| run.notes == *notes));
             return (has_same_notes && forks + 1 == recorded.len()).then_some(*first);
         }
-        let run = self
-            .lesson_run(recording)
-            .filter(|run| run.notes.is_empty() && recording.forks_of(run.id).count() == 0)?;
+        let run =
+            self.lesson_run(recording).filter(|run| run.notes.is_empty() && recording.forks_of(run.id).count() == 0)?;
         recording.own_empty_start(run.id)
     }
 
     /// Removes the lesson's run, which is not shown, unless the learner has added to it.
     pub(super) fn discard_lesson_run(&mut self, recording: &mut Recording) {
         if let Some((start, open)) = self.untouched_lesson_start(recording).zip(self.open.as_ref()) {
-            recording
-                .runs
-                .retain(|id, _| *id != start && Some(*id) != open.run && !open.recorded.contains_key(id));
-            recording.view.compared = recording
-                .view
-                .compared
-                .filter(|other| recording.runs.contains_key(other));
+            recording.runs.retain(|id, _| *id != start && Some(*id) != open.run && !open.recorded.contains_key(id));
+            recording.view.compared = recording.view.compared.filter(|other| recording.runs.contains_key(other));
             if recording.view.run == start {
                 recording.view.run = LIVE;
             }
@@ -73,10 +66,7 @@ impl Learning {
         let Some(open) = &mut self.open else { return };
         let (start, id) = replaced.unwrap_or((RunId(recording.next_run), RunId(recording.next_run + 1)));
         recording.next_run = recording.next_run.max(id.0 + 1);
-        let start = recording
-            .runs
-            .entry(start)
-            .or_insert_with(|| empty_start(&open.lesson.setup, start));
+        let start = recording.runs.entry(start).or_insert_with(|| empty_start(&open.lesson.setup, start));
         let mut run = scripted_run(start, id, &open.lesson, actions, open.script.len(), end);
         run.notes = recording.runs.remove(&id).map(|old| old.notes).unwrap_or_default();
         run.is_in_lesson = true;
@@ -101,14 +91,7 @@ fn scripted_run(
     scripted: usize,
     end: Instant,
 ) -> Run {
-    let mut run = Run::branch(
-        start,
-        id,
-        Instant(0),
-        Vec::new(),
-        Some(InProgress::default()),
-        lesson.setup.seed,
-    );
+    let mut run = Run::branch(start, id, Instant(0), Vec::new(), Some(InProgress::default()), lesson.setup.seed);
     run.name = cut(&lesson.about.title);
     for (position, (at, action)) in actions.iter().enumerate() {
         // In a dare, the learner also is the client of the prepared position.

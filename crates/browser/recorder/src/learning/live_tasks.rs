@@ -18,11 +18,7 @@ impl Learning {
             return;
         };
         let is_early = (wall_ms - self.judged_ms).abs() < JUDGED_EVERY_MS;
-        if open
-            .judge
-            .as_ref()
-            .is_some_and(|judge| is_early || judge.solved_at.is_some())
-        {
+        if open.judge.as_ref().is_some_and(|judge| is_early || judge.solved_at.is_some()) {
             return;
         }
         self.judged_ms = wall_ms;
@@ -36,19 +32,11 @@ impl Learning {
             node: tape.node(id).or(disk.as_ref().map(|disk| &disk.starts_as)),
         });
         // Without a node that works, the tape stands still while time passes.
-        let at = if running().all(|node| node.is_paused()) {
-            recording.now
-        } else {
-            tape.reached()
-        };
+        let at = if running().all(|node| node.is_paused()) { recording.now } else { tape.reached() };
         // After a rollback, the new live run has no summary, and the task begins again.
         let begun = open.judge.take().filter(|_| live.past.is_some());
         let mut past: Past = live.past.take().unwrap_or_default();
-        let moment = Moment {
-            at,
-            members: members.collect(),
-            past: &past,
-        };
+        let moment = Moment { at, members: members.collect(), past: &past };
         let (step, _) = open.step();
         let judge = if let Some(mut judge) = begun {
             if judge.observe(step, &moment) {

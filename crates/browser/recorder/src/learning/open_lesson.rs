@@ -133,8 +133,7 @@ impl OpenLesson {
 
     /// Reports whether the learner has to find an instant.
     pub(crate) fn awaits_instant(&self) -> bool {
-        self.open_question()
-            .is_some_and(|asked| matches!(asked.answers, Answers::Instant))
+        self.open_question().is_some_and(|asked| matches!(asked.answers, Answers::Instant))
     }
 
     /// Returns the instant of the next open question that the rest of the run would give away.
@@ -167,12 +166,7 @@ impl OpenLesson {
             Some(asked) if matches!(asked.answers, Answers::Instant) => (step.at, last_offered(asked, step)),
             _ => (at, at),
         };
-        Excerpt {
-            from: step.from,
-            at,
-            scripted_until,
-            end,
-        }
+        Excerpt { from: step.from, at, scripted_until, end }
     }
 
     /// Returns the texts of the shown step.
@@ -189,10 +183,7 @@ impl OpenLesson {
             about: self.lesson.about.clone(),
             bookmark: self.bookmark.clone(),
             title: step.title.clone(),
-            question: played
-                .asked
-                .as_ref()
-                .map(|asked| question(asked, played, self.answer())),
+            question: played.asked.as_ref().map(|asked| question(asked, played, self.answer())),
             task: self.judge.as_ref().map(|judge| judge.view.clone()),
             captions,
             lights: lights.clone(),
@@ -229,12 +220,7 @@ fn fitting(bookmark: Bookmark, played: &Played) -> Bookmark {
     if bookmark.script == script && (bookmark.step as usize) < played.steps.len() {
         return bookmark;
     }
-    Bookmark {
-        script,
-        best: bookmark.best,
-        is_finished: bookmark.is_finished,
-        ..Bookmark::default()
-    }
+    Bookmark { script, best: bookmark.best, is_finished: bookmark.is_finished, ..Bookmark::default() }
 }
 
 /// Returns the end of the time in which a learner looks for an instant. Its distance varies, so that it is no clue.
@@ -264,10 +250,7 @@ fn question(asked: &Asked, step: &PlayedStep, answer: Option<u64>) -> QuestionVi
         ReplyView {
             is_right: reply.is_right,
             chosen: chosen as u32,
-            right: (0..)
-                .zip(&replies)
-                .filter_map(|(position, reply)| reply.is_right.then_some(position))
-                .collect(),
+            right: (0..).zip(&replies).filter_map(|(position, reply)| reply.is_right.then_some(position)).collect(),
             facts: reply.facts,
             because: reply.because,
         }
@@ -285,10 +268,5 @@ fn judge_instant(asked: &Asked, step: &PlayedStep, chosen: Instant) -> ReplyView
         (false, true) => format!("It happens at {seconds}, {ms} ms later than you chose."),
         (false, false) => format!("It happens at {seconds}, {ms} ms earlier than you chose."),
     };
-    ReplyView {
-        is_right,
-        chosen: if is_skipped { NO_ANSWER } else { 0 },
-        facts: vec![fact],
-        ..ReplyView::default()
-    }
+    ReplyView { is_right, chosen: if is_skipped { NO_ANSWER } else { 0 }, facts: vec![fact], ..ReplyView::default() }
 }

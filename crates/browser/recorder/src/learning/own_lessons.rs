@@ -91,11 +91,7 @@ impl Learning {
         open.shown_before = (recording.view.run, recording.view.at);
         let first = RunId(recording.next_run);
         add_opened(recording, "The lesson", opened).map_err(|why| why.to_string())?;
-        open.recorded = recording
-            .runs
-            .range(first..)
-            .map(|(id, run)| (*id, run.notes.clone()))
-            .collect();
+        open.recorded = recording.runs.range(first..).map(|(id, run)| (*id, run.notes.clone())).collect();
         open.run = Some(recording.view.run);
         recording.name(recording.view.run, &open.lesson.about.title);
         self.begin_lesson(recording, open);
@@ -135,14 +131,9 @@ pub(super) fn read_own_lesson(recording: &mut Recording, source: &str, text: Str
             // No file of the gallery has a slash in its name.
             let name = format!("{:08x}/{}", crc32fast::hash(text.as_bytes()), cut(&lesson.about.title));
             let link = lesson_link::write(&text);
-            recording.out.push(FromRecorder::Teach(TeachReport::Read(
-                LessonFile {
-                    name,
-                    text,
-                    translation: None,
-                },
-                link,
-            )));
+            recording
+                .out
+                .push(FromRecorder::Teach(TeachReport::Read(LessonFile { name, text, translation: None }, link)));
         }
         Err(why) => recording.notify(format!("{source} cannot be opened: {why}.")),
     }
@@ -152,14 +143,8 @@ pub(super) fn read_own_lesson(recording: &mut Recording, source: &str, text: Str
 pub(crate) fn read_lesson_file(recording: &mut Recording, name: &str, bytes: &[u8]) -> bool {
     // Even in UTF-16, this much is too large for a lesson.
     let text = lessons::text_of(&bytes[..bytes.len().min(3 * lessons::FILE_BYTES_MAX)]);
-    let mut lines = text
-        .split(['\n', '\r', '\u{feff}'])
-        .filter_map(|line| line.split_once(':'));
-    let is_key = |key: &str| {
-        ["title", "step"]
-            .iter()
-            .any(|known| known.eq_ignore_ascii_case(key.trim()))
-    };
+    let mut lines = text.split(['\n', '\r', '\u{feff}']).filter_map(|line| line.split_once(':'));
+    let is_key = |key: &str| ["title", "step"].iter().any(|known| known.eq_ignore_ascii_case(key.trim()));
     let is_lesson = !bytes.starts_with(b"FTQ") && lines.any(|(key, _)| is_key(key));
     if is_lesson {
         read_own_lesson(recording, name, text);

@@ -38,10 +38,7 @@ impl<'a> RecordedStage<'a> {
     /// Collects the events from an instant on, in small steps, and returns the stage at that instant.
     pub(crate) async fn new(lineage: Vec<(&'a Run, Instant)>, from: Instant, yielder: &Yielder) -> RecordedStage<'a> {
         let mut end = lineage.first().map_or(from, |(_, until)| *until);
-        let mut events: Vec<RunEvent> = lineage
-            .iter()
-            .filter_map(|(run, until)| violation(run, *until))
-            .collect();
+        let mut events: Vec<RunEvent> = lineage.iter().filter_map(|(run, until)| violation(run, *until)).collect();
         let collect = |event: &RunEvent| {
             if events.len() >= EVENTS_MAX {
                 end = event.at;
@@ -51,9 +48,7 @@ impl<'a> RecordedStage<'a> {
             Ok(())
         };
         // The only error is the limit, which has moved the end.
-        let _ = events_since(lineage.iter().copied(), from)
-            .replay(yielder, collect)
-            .await;
+        let _ = events_since(lineage.iter().copied(), from).replay(yielder, collect).await;
         events.sort_by_key(|event| event.at);
         let mut stage = RecordedStage {
             lineage,
@@ -65,12 +60,7 @@ impl<'a> RecordedStage<'a> {
             rebuilds: 0,
         };
         stage.rebuild();
-        stage.past.begin_with(
-            stage
-                .nodes
-                .iter()
-                .filter_map(|(_, runs, node)| node.as_ref().filter(|_| *runs)),
-        );
+        stage.past.begin_with(stage.nodes.iter().filter_map(|(_, runs, node)| node.as_ref().filter(|_| *runs)));
         stage
     }
 
@@ -92,9 +82,7 @@ impl<'a> RecordedStage<'a> {
         let Some((run, _)) = begun().next() else { return };
         let disk = |id| begun().find_map(|(run, until)| run.checked_run.tape.disk(id, at.min(*until)));
         let nodes = run.checked_run.tape.cluster_at(at).nodes.into_iter();
-        self.nodes = nodes
-            .map(|(id, node)| (id, node.is_some(), node.or_else(|| Some(disk(id)?.starts_as))))
-            .collect();
+        self.nodes = nodes.map(|(id, node)| (id, node.is_some(), node.or_else(|| Some(disk(id)?.starts_as)))).collect();
         for (.., node) in &self.nodes {
             let entries = node.as_ref().map_or(0, |node| node.view().last_index().0);
             self.rebuilds = self.rebuilds.saturating_add(1 + entries / ENTRIES_PER_REBUILD);
@@ -108,16 +96,8 @@ impl Stage for RecordedStage<'_> {
     }
 
     fn moment(&self) -> Moment<'_> {
-        let members = self.nodes.iter().map(|(id, runs, node)| Member {
-            id: *id,
-            runs: *runs,
-            node: node.as_ref(),
-        });
-        Moment {
-            at: self.now,
-            members: members.collect(),
-            past: &self.past,
-        }
+        let members = self.nodes.iter().map(|(id, runs, node)| Member { id: *id, runs: *runs, node: node.as_ref() });
+        Moment { at: self.now, members: members.collect(), past: &self.past }
     }
 
     fn mark(&mut self) {
@@ -142,10 +122,7 @@ impl Stage for RecordedStage<'_> {
 fn matters(event: &RunEvent) -> bool {
     match &event.what {
         RunEventKind::Reported { event: reported, .. } => {
-            matches!(
-                reported,
-                NodeEvent::Raft(_) | NodeEvent::Requested { .. } | NodeEvent::Replied { .. }
-            )
+            matches!(reported, NodeEvent::Raft(_) | NodeEvent::Requested { .. } | NodeEvent::Replied { .. })
         }
         _ => true,
     }
@@ -155,8 +132,5 @@ fn matters(event: &RunEvent) -> bool {
 fn violation(run: &Run, until: Instant) -> Option<RunEvent> {
     let first = run.first_violation()?;
     let (at, text) = (first.at, first.to_string());
-    (at <= until).then_some(RunEvent {
-        at,
-        what: RunEventKind::Violated { text },
-    })
+    (at <= until).then_some(RunEvent { at, what: RunEventKind::Violated { text } })
 }

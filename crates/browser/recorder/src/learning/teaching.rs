@@ -44,11 +44,7 @@ impl Learning {
             TeachRequest::Check(draft) => self.check_draft(recording, draft),
             TeachRequest::Pack(draft, anchor) => self.pack_draft(recording, draft, anchor),
             TeachRequest::Preview(draft) => {
-                let file = LessonFile {
-                    name: PREVIEW.to_owned(),
-                    text: lessons::file_of(&draft),
-                    translation: None,
-                };
+                let file = LessonFile { name: PREVIEW.to_owned(), text: lessons::file_of(&draft), translation: None };
                 self.open_lesson(recording, file, Bookmark::default());
             }
             TeachRequest::Save(draft) => {
@@ -56,10 +52,7 @@ impl Learning {
                 files.save_file(name, "text/plain", lessons::file_of(&draft).into_bytes());
             }
             TeachRequest::Link(draft, purpose) => {
-                self.tell_editor(
-                    recording,
-                    TeachReport::Link(lesson_link::write(&lessons::file_of(&draft)), purpose),
-                );
+                self.tell_editor(recording, TeachReport::Link(lesson_link::write(&lessons::file_of(&draft)), purpose));
             }
             TeachRequest::WriteDare(dare) => {
                 let text = lessons::file_of_dare(&dare, &|english| recording.timeline.scene.translator.text(english));
@@ -77,11 +70,7 @@ impl Learning {
         let Some(at) = recording.view.at.filter(|at| self.step_instant == Some(*at)) else {
             return;
         };
-        if let Some(run) = recording
-            .runs
-            .get_mut(&recording.view.run)
-            .filter(|run| run.end() == at)
-        {
+        if let Some(run) = recording.runs.get_mut(&recording.view.run).filter(|run| run.end() == at) {
             run.extend(at + Duration(1));
         }
         recording.look(Some(at + Duration(1)));
@@ -144,10 +133,7 @@ impl Learning {
         let parts = parts_of_draft(recording, &mut draft);
         let work = async move |yielder: &Yielder| with_run(draft, parts.ok_or(SPLIT_RUN)?, yielder).await;
         self.start_lesson_work(recording, work, |learning, recording, checked| {
-            learning.tell_editor(
-                recording,
-                checked.map_or_else(TeachReport::Refused, TeachReport::Checked),
-            );
+            learning.tell_editor(recording, checked.map_or_else(TeachReport::Refused, TeachReport::Checked));
         });
     }
 
@@ -168,9 +154,7 @@ impl Learning {
 }
 
 fn has_anchors(recording: &Recording, run: &Run, anchors: &[Anchor]) -> bool {
-    anchors
-        .iter()
-        .all(|(at, hash)| *at >= recording.first_known(run) && recording.hash_at(run, *at) == *hash)
+    anchors.iter().all(|(at, hash)| *at >= recording.first_known(run) && recording.hash_at(run, *at) == *hash)
 }
 
 /// Returns a run with all steps of a draft: the shown one if possible.
@@ -183,13 +167,8 @@ fn run_of_draft<'a>(recording: &'a Recording, draft: &Draft) -> Option<&'a Run> 
 fn findings_at(recording: &Recording, at: Instant) -> Findings {
     let (run, names) = (recording.run_shown(), Names::default());
     let from = before(at, MARGIN).max(recording.first_known(run));
-    let stage = || {
-        task::run_to_completion(RecordedStage::new(
-            recording.lineage(run, at).collect(),
-            from,
-            &Yielder::default(),
-        ))
-    };
+    let stage =
+        || task::run_to_completion(RecordedStage::new(recording.lineage(run, at).collect(), from, &Yielder::default()));
     let (mut present, mut earlier) = (stage(), stage());
     present.skip_to(at);
     let moment = present.moment();
@@ -199,19 +178,9 @@ fn findings_at(recording: &Recording, at: Instant) -> Findings {
     for text in lessons::sentences_about(&moment) {
         let condition: Condition = text.parse().expect("the offered sentences are conditions");
         if condition.is_true(&moment, &names) {
-            true_ones.push((
-                u64::MAX,
-                condition,
-                Sentence {
-                    text,
-                    truth: Truth::True,
-                },
-            ));
+            true_ones.push((u64::MAX, condition, Sentence { text, truth: Truth::True }));
         } else {
-            false_ones.push(Sentence {
-                text,
-                truth: Truth::False,
-            });
+            false_ones.push(Sentence { text, truth: Truth::False });
         }
     }
     for us in EARLIER_US {
@@ -227,11 +196,7 @@ fn findings_at(recording: &Recording, at: Instant) -> Findings {
     Findings {
         anchor: (at, recording.hash_at(run, at)),
         members: moment.members.iter().map(|member| member.id).collect(),
-        sentences: true_ones
-            .into_iter()
-            .map(|(.., sentence)| sentence)
-            .chain(false_ones)
-            .collect(),
+        sentences: true_ones.into_iter().map(|(.., sentence)| sentence).chain(false_ones).collect(),
         nodes: lessons::phrases_for_nodes(&moment),
     }
 }
@@ -249,9 +214,7 @@ fn parts_of_draft(recording: &mut Recording, draft: &mut Draft) -> Option<Vec<Sa
 fn parts_for(recording: &Recording, run: &Run, draft: &mut Draft) -> Option<Vec<SavedRun>> {
     let (first, last) = (draft.steps.first()?.anchor.0, draft.steps.last()?.anchor.0);
     let run = recording.run_at(run, last);
-    let (root, left) = recording
-        .lineage(run, last)
-        .find(|(run, _)| recording.needs_its_tape(run))?;
+    let (root, left) = recording.lineage(run, last).find(|(run, _)| recording.needs_its_tape(run))?;
     if root.first() > first.min(left) {
         return None;
     }
@@ -292,9 +255,7 @@ fn before(at: Instant, by: Duration) -> Instant {
 async fn with_run(mut draft: Draft, parts: Vec<SavedRun>, yielder: &Yielder) -> Result<Draft, String> {
     let mut refusal = None;
     for part in parts {
-        let bytes = run_file::write_in_steps(part, yielder, 1.0)
-            .await
-            .map_err(|_| TOO_LONG)?;
+        let bytes = run_file::write_in_steps(part, yielder, 1.0).await.map_err(|_| TOO_LONG)?;
         yielder.continue_from(0.0);
         draft.run = run_file::to_base64(&bytes);
         match rehearse(&draft, yielder).await {
@@ -331,9 +292,5 @@ async fn rehearse(draft: &Draft, yielder: &Yielder) -> Result<(), String> {
         let run = lineage.iter().find(|(run, _)| run.left() <= at);
         run.is_some_and(|(run, _)| run.checked_run.tape.cluster_at(at).hash() == hash)
     };
-    if draft.steps.iter().all(|step| is_there(step.anchor)) {
-        Ok(())
-    } else {
-        Err(LOST_RUN.to_owned())
-    }
+    if draft.steps.iter().all(|step| is_there(step.anchor)) { Ok(()) } else { Err(LOST_RUN.to_owned()) }
 }

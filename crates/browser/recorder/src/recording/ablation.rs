@@ -61,12 +61,7 @@ impl Run {
 
     /// Reports whether a person has altered a node up to an instant, here or in the runs before this one.
     pub(crate) fn is_altered(&self, until: Instant) -> bool {
-        self.checked_run
-            .tape
-            .ablations
-            .alterations_until(until)
-            .next()
-            .is_some()
+        self.checked_run.tape.ablations.alterations_until(until).next().is_some()
     }
 
     /// Reports whether the page's own cluster may be rolled back to an instant of this run. It would keep the damage of
@@ -113,25 +108,19 @@ impl Run {
 
     /// Returns the same if only a rule can be the cause.
     pub(crate) fn ablated_violation(&self) -> Option<Instant> {
-        self.provoked_violation()
-            .filter(|at| !self.is_edited() && !self.is_altered(*at))
+        self.provoked_violation().filter(|at| !self.is_edited() && !self.is_altered(*at))
     }
 
     /// Returns a sentence about the rules whose absence led to the violation at this instant.
     fn finding(&self, at: Instant) -> String {
         let off = self.rules_off(at);
         if self.checked_run.report().cause.is_some() {
-            return format!(
-                "Lost data explains this violation. The nodes also ran without {}.",
-                titles(&off)
-            );
+            return format!("Lost data explains this violation. The nodes also ran without {}.", titles(&off));
         }
         match (off.as_slice(), self.preventing.as_deref()) {
-            ([rule], _) | (_, Some([rule])) => format!(
-                "The rule “{}” ({}) would have prevented this violation.",
-                title(*rule),
-                rule.source()
-            ),
+            ([rule], _) | (_, Some([rule])) => {
+                format!("The rule “{}” ({}) would have prevented this violation.", title(*rule), rule.source())
+            }
             (_, None) => format!(
                 "The nodes ran without {}. The run is being repeated to find the rule that matters.",
                 titles(&off)
@@ -140,10 +129,7 @@ impl Run {
                 "Together, the rules {} would have prevented this violation. Repeating the run did not single out one of them.",
                 titles(&off)
             ),
-            (_, Some(rules)) => format!(
-                "Each of the rules {} would have prevented this violation.",
-                titles(rules)
-            ),
+            (_, Some(rules)) => format!("Each of the rules {} would have prevented this violation.", titles(rules)),
         }
     }
 }
@@ -165,11 +151,7 @@ impl Recording {
             has_lacked_rule: !ablations.until(at).is_empty(),
             label: run.ablation_label(),
             finding: run.ablated_violation().map(|at| run.finding(at)),
-            alterations: ablations
-                .alterations
-                .iter()
-                .map(|(_, alteration)| *alteration)
-                .collect(),
+            alterations: ablations.alterations.iter().map(|(_, alteration)| *alteration).collect(),
         }
     }
 

@@ -44,8 +44,7 @@ impl Recording {
         }
         let act = UserAction::AlterMessage { to, message, action };
         if self.view.run == LIVE && self.view.at.is_none() {
-            self.out
-                .push(FromRecorder::Tell(to, ToNode::AlterMessage { message, action }));
+            self.out.push(FromRecorder::Tell(to, ToNode::AlterMessage { message, action }));
             self.record_manual_fault(self.now, &act);
             self.view.panel_is_stale = true;
         } else {
@@ -54,11 +53,7 @@ impl Recording {
         let Some(Subject::Flight(chosen)) = self.timeline.scene.chosen else {
             return;
         };
-        let mut flight = self
-            .run_shown()
-            .event_index
-            .flight(chosen.id, chosen.sent)
-            .unwrap_or(chosen);
+        let mut flight = self.run_shown().event_index.flight(chosen.id, chosen.sent).unwrap_or(chosen);
         // The live run records the fate only after time has passed.
         if self.view.run == LIVE && self.view.at.is_none() && action == MessageAction::Drop {
             flight.end = FlightEnd::Lost;
@@ -123,10 +118,7 @@ impl Recording {
     fn amend(&mut self, id: RunId, at: Instant, act: &UserAction) -> bool {
         let Some(run) = self.runs.get(&id) else { return false };
         let last = run.branch.as_ref().and_then(|branch| branch.acts.last());
-        let hangs = self
-            .runs
-            .values()
-            .any(|other| other.branched_from.is_some_and(|(parent, _)| parent == id));
+        let hangs = self.runs.values().any(|other| other.branched_from.is_some_and(|(parent, _)| parent == id));
         if last.is_none_or(|(last, _)| *last != at) || hangs {
             return false;
         }
@@ -163,12 +155,7 @@ impl Recording {
         if branch.world.settings().lets_nodes_guess() {
             rebuilt.let_nodes_guess();
         }
-        for ((at, act), mark) in branch
-            .acts
-            .iter()
-            .zip(&branch.marks)
-            .filter(|((at, _), _)| *at <= until)
-        {
+        for ((at, act), mark) in branch.acts.iter().zip(&branch.marks).filter(|((at, _), _)| *at <= until) {
             rebuilt.extend(*at);
             rebuilt.act_with(*mark, &change(act));
         }
@@ -216,9 +203,7 @@ impl Recording {
         let start = parent.continuation(at);
         let mut run = Run::branch(parent, RunId(self.next_run), at, start.frames, start.in_progress, seed);
         run.extend(at);
-        self.inherited_acts(parent, at)
-            .iter()
-            .for_each(|(mark, act)| run.act_with(*mark, &run.in_turn(act)));
+        self.inherited_acts(parent, at).iter().for_each(|(mark, act)| run.act_with(*mark, &run.in_turn(act)));
         run
     }
 

@@ -24,10 +24,7 @@ mod tests {
     use super::*;
 
     fn free(used: impl IntoIterator<Item = u32>) -> Vec<u32> {
-        let mut names: Vec<String> = used
-            .into_iter()
-            .map(|number| format!("{BESIDE_PREFIX}{number}-n5"))
-            .collect();
+        let mut names: Vec<String> = used.into_iter().map(|number| format!("{BESIDE_PREFIX}{number}-n5")).collect();
         names.extend(["cluster-0-n3".to_owned(), "beside-".to_owned()]);
         free_numbers(&names).collect()
     }
@@ -36,11 +33,7 @@ mod tests {
     fn deleted_clusters_make_room_for_new_ones() {
         assert_eq!(free([])[..2], [1, 2]);
         assert_eq!(free([3, 1])[..3], [4, 5, 6]);
-        assert_eq!(
-            free([1, 99])[..2],
-            [2, 3],
-            "the highest number is in use, but most others are not"
-        );
+        assert_eq!(free([1, 99])[..2], [2, 3], "the highest number is in use, but most others are not");
         assert_eq!(free((1..=99).filter(|number| *number != 40)), [40]);
         assert!(free(1..=99).is_empty());
         assert_eq!(free([u32::MAX])[0], 1);

@@ -99,11 +99,8 @@ fn describe_outcome(here: &EventIndex, there: &EventIndex, from: Instant, until:
     let mut differences = Vec::new();
     let [here_ms, there_ms] = [here, there].map(|event_index| leaderless_us(event_index, from, until) / 1_000);
     if here_ms != there_ms {
-        let (longer, by) = if here_ms > there_ms {
-            ("longer", here_ms - there_ms)
-        } else {
-            ("shorter", there_ms - here_ms)
-        };
+        let (longer, by) =
+            if here_ms > there_ms { ("longer", here_ms - there_ms) } else { ("shorter", there_ms - here_ms) };
         differences.push(format!("{by} ms {longer} without a leader"));
     }
     match [here, there].map(|event_index| event_index.leader(until)) {
@@ -118,10 +115,7 @@ fn describe_outcome(here: &EventIndex, there: &EventIndex, from: Instant, until:
         let voters = event_index.voters(event_index.leader(until)?.1, until).iter();
         Some(voters.map(|id| id.0.to_string()).collect::<Vec<_>>().join(" "))
     };
-    if let Some((voters, others)) = voters(here)
-        .zip(voters(there))
-        .filter(|(voters, others)| voters != others)
-    {
+    if let Some((voters, others)) = voters(here).zip(voters(there)).filter(|(voters, others)| voters != others) {
         differences.push(format!("voters {voters} instead of {others}"));
     }
     if differences.is_empty() {
@@ -132,14 +126,10 @@ fn describe_outcome(here: &EventIndex, there: &EventIndex, from: Instant, until:
 
 /// Returns how long there was no leader between two instants, in microseconds.
 fn leaderless_us(event_index: &EventIndex, from: Instant, until: Instant) -> u64 {
-    let led = event_index
-        .members()
-        .iter()
-        .flat_map(|node| event_index.spans(*node, from, until));
+    let led = event_index.members().iter().flat_map(|node| event_index.spans(*node, from, until));
     let led = led.filter(|span| span.role == Role::Leader);
-    let mut led: Vec<(Instant, Instant)> = led
-        .map(|span| (span.from.max(from), span.until.unwrap_or(until).min(until)))
-        .collect();
+    let mut led: Vec<(Instant, Instant)> =
+        led.map(|span| (span.from.max(from), span.until.unwrap_or(until).min(until))).collect();
     led.sort_unstable();
     let (mut free_us, mut reached) = (0, from);
     for (begins, ends) in led {

@@ -73,12 +73,7 @@ impl Recording {
         while let Some((parent, _)) = live_lineage.last().and_then(|id| self.runs.get(id)?.branched_from) {
             live_lineage.push(parent);
         }
-        let branched_from = |known: &Run| {
-            known
-                .branched_from
-                .filter(|(parent, _)| *parent == run)
-                .map(|_| known.id)
-        };
+        let branched_from = |known: &Run| known.branched_from.filter(|(parent, _)| *parent == run).map(|_| known.id);
         let branches: Vec<RunId> = self.runs.values().filter_map(branched_from).collect();
         for branch in branches.into_iter().filter(|id| !live_lineage.contains(id)) {
             self.take_out_run(branch, into);
@@ -109,14 +104,7 @@ impl Recording {
                 self.own_count()
             ));
         }
-        let Deleted {
-            runs,
-            shown,
-            at,
-            compared,
-            awaits_room: _,
-            count_before: _,
-        } = deleted;
+        let Deleted { runs, shown, at, compared, awaits_room: _, count_before: _ } = deleted;
         self.runs.extend(runs.into_iter().map(|run| (run.id, run)));
         if self.runs.contains_key(&shown) {
             (self.view.run, self.view.at) = (shown, at);

@@ -34,10 +34,7 @@ pub(super) struct Explained {
 
 impl Explained {
     pub(super) fn of(leader: Option<NodeId>) -> Explained {
-        Explained {
-            leader,
-            ..Explained::default()
-        }
+        Explained { leader, ..Explained::default() }
     }
 }
 
@@ -47,35 +44,16 @@ impl Recording {
         let Some(winner) = self.election.leader else { return };
         let (run, at) = self.shown();
         let span = self.run_at(run, at).event_index.span_at(winner, at);
-        let Some(Span {
-            term,
-            from,
-            role: Role::Leader,
-            ..
-        }) = span
-        else {
+        let Some(Span { term, from, role: Role::Leader, .. }) = span else {
             return;
         };
-        let known = if run.id == LIVE {
-            run.checked_run.tape.covered().min(at)
-        } else {
-            at
-        };
+        let known = if run.id == LIVE { run.checked_run.tape.covered().min(at) } else { at };
         let sent = Some((term, known.min(from + AFTER), self.rivals(winner, term, at).len()));
         if sent != self.election.sent || !Rc::ptr_eq(&run.identity, &self.election.run) {
             let in_words = |claims: Vec<ElectionClaim>| claims.iter().map(ToString::to_string).collect();
-            let losers = self
-                .explain_election(winner, term, at)
-                .into_iter()
-                .map(in_words)
-                .collect();
-            self.election = Explained {
-                leader: Some(winner),
-                sent,
-                run: run.identity.clone(),
-            };
-            self.out
-                .push(FromRecorder::Election(ElectionAccount { winner, term, losers }));
+            let losers = self.explain_election(winner, term, at).into_iter().map(in_words).collect();
+            self.election = Explained { leader: Some(winner), sent, run: run.identity.clone() };
+            self.out.push(FromRecorder::Election(ElectionAccount { winner, term, losers }));
         }
     }
 
@@ -84,10 +62,7 @@ impl Recording {
         let run = self.run_at(self.run_shown(), at);
         // With all rules and all data, a term has one leader.
         let has_violation = run.is_edited() || !run.checked_run.report().violations.is_empty();
-        let reigns = has_violation
-            .then(|| run.event_index.reigns(Instant(0)))
-            .into_iter()
-            .flatten();
+        let reigns = has_violation.then(|| run.event_index.reigns(Instant(0))).into_iter().flatten();
         let rivals = reigns.filter(|(node, reign)| *node != winner && reign.term == term && reign.from <= at);
         rivals.map(|(node, _)| node).collect()
     }
@@ -102,11 +77,7 @@ impl Recording {
         let events = self.shown_events(from, at.min(won + AFTER));
         // The closure never fails.
         let _ = task::run_to_completion(events.replay(&Yielder::default(), |event| {
-            if let RunEventKind::Reported {
-                node,
-                event: NodeEvent::Raft(decision),
-            } = &event.what
-            {
+            if let RunEventKind::Reported { node, event: NodeEvent::Raft(decision) } = &event.what {
                 decisions.push((event.at, *node, decision.clone()));
             }
             Ok(())
@@ -127,10 +98,9 @@ impl Recording {
             });
             let voters = run.event_index.voters(node, won).len();
             let needed = Threshold::of(Line::VotesNeeded, Rules::default(), &run.edits_at(won)).needed(voters);
-            let mut claims = stood.flatten().map_or_else(
-                || pre_candidacy(&decisions, node, won),
-                |own| candidacy(&decisions, node, own, needed),
-            );
+            let mut claims = stood
+                .flatten()
+                .map_or_else(|| pre_candidacy(&decisions, node, won), |own| candidacy(&decisions, node, own, needed));
             if stood.flatten() != Some(term) {
                 claims.push(self.why_no_candidate(&decisions, node, (term, won), chooser.is_some()));
                 claims.extend(vote(&decisions, node, winner, term));
@@ -148,16 +118,9 @@ impl Recording {
         self.lineage(self.run_shown(), at).find_map(|(run, until)| {
             let event_index = &run.event_index;
             let mut own = event_index.spans(winner, first, until);
-            let won = own
-                .find(|span| (span.role, span.term) == (Role::Candidate, term))?
-                .until?;
+            let won = own.find(|span| (span.role, span.term) == (Role::Candidate, term))?.until?;
             let earliest = Instant(won.0.saturating_sub(BEFORE_US)).max(first);
-            let spans = || {
-                event_index
-                    .members()
-                    .iter()
-                    .flat_map(|node| event_index.spans(*node, earliest, won))
-            };
+            let spans = || event_index.members().iter().flat_map(|node| event_index.spans(*node, earliest, won));
             let led = spans().filter(|span| span.role == Role::Leader && span.term < term);
             let previous = led.map(|span| span.term).max();
             let stood = spans().filter(|span| match span.role {
@@ -180,11 +143,9 @@ impl Recording {
     ) -> ElectionClaim {
         let own = || decisions.iter().filter(|(_, by, _)| *by == node);
         let heard = own().find_map(|(at, _, event)| match event {
-            Event::BecameFollower {
-                term: new,
-                reason: FollowReason::NewerTerm { from },
-                ..
-            } if *new == term => Some((*at, *from)),
+            Event::BecameFollower { term: new, reason: FollowReason::NewerTerm { from }, .. } if *new == term => {
+                Some((*at, *from))
+            }
             _ => None,
         });
         let is_vote = |event: &Event| matches!(event, Event::VoteGranted { .. } | Event::VoteRefused { .. });
@@ -215,11 +176,7 @@ impl Recording {
     /// Returns a node's state just before an instant, if it ran. Heartbeats restart its timer without an event.
     fn status_before(&self, node: NodeId, at: Instant) -> Option<Status> {
         let before = Instant(at.0.saturating_sub(1));
-        let cluster = self
-            .run_at(self.run_shown(), before)
-            .checked_run
-            .tape
-            .cluster_at(before);
+        let cluster = self.run_at(self.run_shown(), before).checked_run.tape.cluster_at(before);
         let (_, found) = cluster.nodes.into_iter().find(|(id, _)| *id == node)?;
         Some(found?.status())
     }
@@ -246,20 +203,14 @@ fn candidacy(decisions: &[Decision], node: NodeId, own: Term, needed: usize) -> 
     let (mut count, mut answers) = ((0, needed), BTreeMap::new());
     for (_, voter, event) in decisions {
         match *event {
-            Event::VoteCounted {
-                term, votes, needed, ..
-            } if (*voter, term) == (node, own) => count = (votes, needed.into()),
+            Event::VoteCounted { term, votes, needed, .. } if (*voter, term) == (node, own) => {
+                count = (votes, needed.into())
+            }
             Event::VoteGranted { candidate, term } if (candidate, term) == (node, own) => {
                 answers.entry(*voter).or_insert(None);
             }
-            Event::VoteRefused {
-                candidate,
-                term,
-                reason,
-            } if (candidate, term) == (node, own) => {
-                answers
-                    .entry(*voter)
-                    .or_insert(Some(ElectionClaim::Refused(*voter, node, reason)));
+            Event::VoteRefused { candidate, term, reason } if (candidate, term) == (node, own) => {
+                answers.entry(*voter).or_insert(Some(ElectionClaim::Refused(*voter, node, reason)));
             }
             _ => {}
         }
@@ -282,15 +233,10 @@ fn pre_candidacy(decisions: &[Decision], node: NodeId, won: Instant) -> Vec<Elec
     };
     let mut refusals = BTreeMap::new();
     for (_, voter, event) in &decisions[last..] {
-        if let Event::Leadership(LeadershipEvent::PreVoteAnswered {
-            candidate,
-            refusal: Some(reason),
-        }) = *event
+        if let Event::Leadership(LeadershipEvent::PreVoteAnswered { candidate, refusal: Some(reason) }) = *event
             && candidate == node
         {
-            refusals
-                .entry(*voter)
-                .or_insert(ElectionClaim::Refused(*voter, node, reason));
+            refusals.entry(*voter).or_insert(ElectionClaim::Refused(*voter, node, reason));
         }
     }
     let asked = ElectionClaim::AskedForPreVotes(node);
@@ -302,11 +248,9 @@ fn vote(decisions: &[Decision], node: NodeId, winner: NodeId, won: Term) -> Opti
     let mut own = decisions.iter().filter(|(_, by, _)| *by == node);
     own.find_map(|(at, _, event)| match *event {
         Event::VoteGranted { candidate, term } if term == won => Some(ElectionClaim::Voted(node, candidate, *at)),
-        Event::VoteRefused {
-            candidate,
-            term,
-            reason,
-        } if (candidate, term) == (winner, won) => Some(ElectionClaim::Refused(node, winner, reason)),
+        Event::VoteRefused { candidate, term, reason } if (candidate, term) == (winner, won) => {
+            Some(ElectionClaim::Refused(node, winner, reason))
+        }
         _ => None,
     })
 }

@@ -48,10 +48,7 @@ impl Recording {
 
     /// Returns the instants at which other runs continue from a run. Deleted ones count, because they can be restored.
     pub(crate) fn forks_of(&self, id: RunId) -> impl Iterator<Item = Instant> {
-        let all = self
-            .runs
-            .values()
-            .chain(self.deleted.iter().flat_map(|deleted| &deleted.runs));
+        let all = self.runs.values().chain(self.deleted.iter().flat_map(|deleted| &deleted.runs));
         all.filter_map(move |run| run.branched_from.filter(|(parent, _)| *parent == id).map(|(_, at)| at))
     }
 }

@@ -31,20 +31,13 @@ pub(crate) fn reported(event: &RunEvent) -> Option<Vec<u8>> {
     let RunEventKind::Reported { node, event: reported } = &event.what else {
         return None;
     };
-    let line = Line {
-        at_us: event.at.0,
-        node: node.0,
-        kind: kind(reported),
-        text: reported.to_string(),
-    };
+    let line = Line { at_us: event.at.0, node: node.0, kind: kind(reported), text: reported.to_string() };
     serde_json::to_vec(&line).ok()
 }
 
 /// Returns a node's own fingerprint after so many steps, and that of the state which the tape rebuilt, as JSON.
 pub(crate) fn check(steps: u64, reported: u32, rebuilt: Option<u32>) -> Vec<u8> {
-    json!({ "steps": steps, "said": reported, "again": rebuilt })
-        .to_string()
-        .into_bytes()
+    json!({ "steps": steps, "said": reported, "again": rebuilt }).to_string().into_bytes()
 }
 
 /// Returns a node's state as JSON.
@@ -60,15 +53,7 @@ pub(crate) fn activity(event: &RunEvent, of: NodeId, out: &mut impl Write) -> io
     match &event.what {
         RunEventKind::Reported { node, event: reported } if *node == of => {
             let at = event.at;
-            writeln!(
-                out,
-                "{}",
-                ActivityLine {
-                    at,
-                    node: of,
-                    event: reported
-                }
-            )
+            writeln!(out, "{}", ActivityLine { at, node: of, event: reported })
         }
         _ => Ok(()),
     }

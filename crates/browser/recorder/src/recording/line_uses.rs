@@ -196,19 +196,12 @@ impl Recording {
     /// Returns the instant from which the shown run can still get events.
     fn unsettled_from(&self) -> Instant {
         let run = self.run_shown();
-        if run.id == LIVE {
-            run.checked_run.tape.covered()
-        } else {
-            run.end()
-        }
+        if run.id == LIVE { run.checked_run.tape.covered() } else { run.end() }
     }
 
     fn reading(&self, from: Instant, until: Instant, mut sent: SentMessages) -> Reading {
         let run = self.run_shown();
-        let flights = self
-            .run_at(run, from)
-            .event_index
-            .on_the_way(Instant(from.0.saturating_sub(1)));
+        let flights = self.run_at(run, from).event_index.on_the_way(Instant(from.0.saturating_sub(1)));
         let flights = flights.filter(|flight| kind_matters(&flight.summary));
         sent.extend(flights.map(|flight| (flight.id, (flight.sent, flight.summary))));
         let events = self.shown_events(from, until);
@@ -240,13 +233,9 @@ impl Recording {
         let between = |from, until| uses.between(line, from, until);
         let all = || between(Instant(0), Instant::NEVER);
         let found = if later {
-            between(at, Instant::NEVER)
-                .find(|used| *used > at)
-                .or_else(|| all().next())
+            between(at, Instant::NEVER).find(|used| *used > at).or_else(|| all().next())
         } else {
-            between(Instant(0), at)
-                .rfind(|used| *used < at)
-                .or_else(|| all().next_back())
+            between(Instant(0), at).rfind(|used| *used < at).or_else(|| all().next_back())
         };
         if found.is_some() {
             self.look(found);

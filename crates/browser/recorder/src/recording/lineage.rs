@@ -114,8 +114,7 @@ impl Recording {
     /// inputs from before its start arrived late, the parent would give it another start.
     pub(crate) fn needs_its_tape(&self, run: &Run) -> bool {
         let Some(branch) = &run.branch else { return true };
-        self.before(run)
-            .is_some_and(|(parent, left)| parent.checked_run.tape.start_hashes(left) != branch.start_hashes)
+        self.before(run).is_some_and(|(parent, left)| parent.checked_run.tape.start_hashes(left) != branch.start_hashes)
     }
 
     /// Returns the instant of the first run, from which the branches lead to `at`.
@@ -141,18 +140,16 @@ impl Recording {
     /// Returns the instant before which a run, or a run that it continues from, was dropped; 0 if nothing was.
     pub(crate) fn dropped_before(&self, run: &Run) -> Instant {
         match run.branched_from.filter(|(_, left)| run.first() <= *left) {
-            Some((parent, left)) => self
-                .runs
-                .get(&parent)
-                .map_or(Instant(0), |parent| self.dropped_before(parent).min(left)),
+            Some((parent, left)) => {
+                self.runs.get(&parent).map_or(Instant(0), |parent| self.dropped_before(parent).min(left))
+            }
             None => run.first(),
         }
     }
 
     /// Returns the contents of a member's disk at an instant of a run, or `None` if the recorder has never seen it run.
     pub(crate) fn disk_at(&self, run: &Run, id: NodeId, at: Instant) -> Option<DiskState> {
-        self.lineage(run, at)
-            .find_map(|(run, at)| run.checked_run.tape.disk(id, at))
+        self.lineage(run, at).find_map(|(run, at)| run.checked_run.tape.disk(id, at))
     }
 
     /// Returns the nodes of the shown run at an instant, and whether each runs. One that is down has the state in which it would start.
@@ -160,9 +157,7 @@ impl Recording {
         let run = self.run_at(self.run_shown(), at);
         let nodes = run.checked_run.tape.cluster_at(at).nodes.into_iter();
         let down = |id| Some((self.disk_at(run, id, at)?.starts_as, false));
-        nodes
-            .filter_map(|(id, node)| node.map(|node| (node, true)).or_else(|| down(id)))
-            .collect()
+        nodes.filter_map(|(id, node)| node.map(|node| (node, true)).or_else(|| down(id))).collect()
     }
 
     /// Passes the events of the shown run up to an instant to `handle`.

@@ -39,13 +39,8 @@ impl Recording {
 
     /// Returns the number of founders of a run.
     pub(super) fn founders_at(&self, run: &Run, moment: &ClusterAt) -> u8 {
-        let assumed = if run.is_own {
-            self.founders.len()
-        } else {
-            moment.nodes.len()
-        };
-        self.setting_at(run, moment, |node| node.members().len())
-            .unwrap_or(assumed) as u8
+        let assumed = if run.is_own { self.founders.len() } else { moment.nodes.len() };
+        self.setting_at(run, moment, |node| node.members().len()).unwrap_or(assumed) as u8
     }
 
     /// Returns the requests that the page has to make again if the live cluster continues from an instant of a run.
@@ -53,10 +48,8 @@ impl Recording {
         let run = self.run_at(run, at);
         let mut requests = run.open_requests(at);
         let nodes = run.checked_run.tape.cluster_at(at).nodes;
-        let hands_over = nodes
-            .iter()
-            .filter_map(|(_, node)| node.as_ref())
-            .any(|node| node.view().transfer_to.is_some());
+        let hands_over =
+            nodes.iter().filter_map(|(_, node)| node.as_ref()).any(|node| node.view().transfer_to.is_some());
         // This transfer continues by itself. A second request would make the next leader hand over, too.
         if hands_over && requests.first() == Some(&AdminRequest::TransferLeadership(None)) {
             requests.remove(0);
@@ -79,10 +72,8 @@ impl Recording {
             return false;
         };
         let highest = self.run_shown().checked_run.tape.members().count().max(WORKERS_MAX);
-        let is_refused = change
-            .goals
-            .iter()
-            .any(|(id, goal)| *goal != Standing::Outside && usize::from(id.0) > highest);
+        let is_refused =
+            change.goals.iter().any(|(id, goal)| *goal != Standing::Outside && usize::from(id.0) > highest);
         if is_refused {
             self.notify(format!(
                 "A branch grows to at most {WORKERS_MAX} nodes. Remove a member, then add that node again."
@@ -107,17 +98,13 @@ impl Run {
         let Some(branch) = &self.branch else { return Vec::new() };
         let mut results = branch.world.admin_results().iter().map(|(.., result)| *result);
         let calls = self.made_requests().into_iter();
-        calls
-            .map(|made| (made.at, made.request, made.ended.zip(results.next())))
-            .collect()
+        calls.map(|made| (made.at, made.request, made.ended.zip(results.next()))).collect()
     }
 
     /// Describes the last operations and requests up to an instant, oldest first, each with the instant of its answer.
     pub(super) fn last_calls(&self, at: Instant, count: usize) -> Vec<(String, Option<Instant>)> {
         let operations = self.event_index.last_operations(at, count).into_iter();
-        let mut calls: Vec<_> = operations
-            .map(|call| (call.invoked, call.text(), call.returned))
-            .collect();
+        let mut calls: Vec<_> = operations.map(|call| (call.invoked, call.text(), call.returned)).collect();
         for (made, request, end) in self.admin_calls().into_iter().filter(|(made, ..)| *made <= at) {
             let end = end.filter(|(ended, _)| !self.hides(*ended));
             let text = match end {

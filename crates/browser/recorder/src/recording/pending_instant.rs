@@ -65,9 +65,7 @@ impl Recording {
             }
             self.look(at);
         }
-        self.pending
-            .looks
-            .push((number, refused.map_or(Answer::Done, Answer::Refused)));
+        self.pending.looks.push((number, refused.map_or(Answer::Done, Answer::Refused)));
     }
 
     /// Stores the message for later if it is about the shown instant and that is incomplete. Returns whether it did.

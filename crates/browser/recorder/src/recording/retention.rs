@@ -18,11 +18,7 @@ impl Recording {
         let others = self.runs.len().saturating_sub(1);
         let computed = self.runs.values().filter(|run| run.is_recomputable()).count();
         for run in self.runs.values_mut().filter(|run| run.id != LIVE) {
-            let shares = if run.is_recomputable() {
-                others
-            } else {
-                others - computed
-            };
+            let shares = if run.is_recomputable() { others } else { others - computed };
             let bytes_max = self.bytes_max / shares;
             if run.bytes_max() > bytes_max {
                 run.limit(bytes_max);

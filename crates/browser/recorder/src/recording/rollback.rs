@@ -180,11 +180,7 @@ impl Recording {
     pub(crate) fn rewrite_epoch_record(&mut self) {
         let rollback = &mut self.rollback;
         // A rollback writes a record of its own.
-        if let Some(home) = rollback
-            .home
-            .clone()
-            .filter(|_| rollback.is_known && rollback.transition.is_none())
-        {
+        if let Some(home) = rollback.home.clone().filter(|_| rollback.is_known && rollback.transition.is_none()) {
             // The logs of the previous epoch are gone, too.
             rollback.epochs = rollback.epochs.without_undo();
             let record = rollback.epochs;
@@ -239,14 +235,7 @@ impl Recording {
         }
         let from = Some((id, name.clone()));
         let requests = self.requests_to_repeat(&self.runs[&id], at);
-        self.rollback.transition = Some(Transition {
-            to,
-            at,
-            from,
-            nodes,
-            requests,
-            recovery: None,
-        });
+        self.rollback.transition = Some(Transition { to, at, from, nodes, requests, recovery: None });
         if is_own {
             self.prepare(to, logs);
         } else {
@@ -489,8 +478,7 @@ impl Recording {
     pub(crate) fn replay_undone_run(&mut self, steps_max: usize) -> bool {
         let run = self.rollback.undone_run.as_ref().map(|(run, _)| *run);
         let run = run.filter(|run| *run != LIVE);
-        run.and_then(|run| self.runs.get_mut(&run))
-            .is_some_and(|run| run.work(steps_max))
+        run.and_then(|run| self.runs.get_mut(&run)).is_some_and(|run| run.work(steps_max))
     }
 
     /// Sets how time runs. After a rollback, it starts again at a past instant, so the clock is replaced.
@@ -515,29 +503,19 @@ impl Recording {
         let mut nodes = self.rollback.state_before.clone();
         if nodes.is_empty() {
             // The rollback was made on an earlier visit, so its state before is unknown.
-            let all = self
-                .members_at(self.live(), Instant::NEVER)
-                .into_iter()
-                .map(|(_, present)| Resumed {
-                    runs: true,
-                    paused: false,
-                    cut: Vec::new(),
-                    rules: Rules::default(),
-                    ..present
-                });
+            let all = self.members_at(self.live(), Instant::NEVER).into_iter().map(|(_, present)| Resumed {
+                runs: true,
+                paused: false,
+                cut: Vec::new(),
+                rules: Rules::default(),
+                ..present
+            });
             nodes = all.collect();
         }
         // Virtual time does not go back with an undo.
         let restored = self.rollback.run_before.and_then(|id| self.runs.get(&id));
         let at = restored.map_or(self.now, |restored| restored.end().max(self.now));
-        self.rollback.transition = Some(Transition {
-            to,
-            at,
-            from: None,
-            nodes,
-            requests: Vec::new(),
-            recovery: None,
-        });
+        self.rollback.transition = Some(Transition { to, at, from: None, nodes, requests: Vec::new(), recovery: None });
         self.out.push(FromRecorder::Stop { to: Some(at) });
     }
 }

@@ -134,10 +134,9 @@ impl fmt::Display for Lost {
             0 if surely == 0 => f.write_str(" No answered operation is lost."),
             0 => Ok(()),
             1 => f.write_str(" 1 operation was in progress at that moment and answered later. It may be lost."),
-            count => write!(
-                f,
-                " {count} operations were in progress at that moment and answered later. They may be lost."
-            ),
+            count => {
+                write!(f, " {count} operations were in progress at that moment and answered later. They may be lost.")
+            }
         }
     }
 }

@@ -23,10 +23,9 @@ impl Recording {
     pub(crate) fn route(&self, kind: CueKind, until: Instant) -> Route {
         let from = self.shown().1;
         let (mut stops, leg_ms) = match kind {
-            CueKind::Beginning | CueKind::Sequel => (
-                vec![until],
-                (until.since(from).0 / 1_000 * SLOWER).clamp(STEP_MS.0, STEP_MS.1),
-            ),
+            CueKind::Beginning | CueKind::Sequel => {
+                (vec![until], (until.since(from).0 / 1_000 * SLOWER).clamp(STEP_MS.0, STEP_MS.1))
+            }
             CueKind::Preview => {
                 let mut stops = self.changes_until(until);
                 // The last change stays in view for as long as the others.
@@ -41,11 +40,7 @@ impl Recording {
             }
         };
         stops.retain(|stop| *stop > from);
-        Route {
-            from: (self.view.run, from),
-            stops,
-            leg_ms: leg_ms as u32,
-        }
+        Route { from: (self.view.run, from), stops, leg_ms: leg_ms as u32 }
     }
 
     /// Sends the route through the rest of the shown run.

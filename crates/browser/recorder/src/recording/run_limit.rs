@@ -84,9 +84,7 @@ impl Recording {
     pub(super) fn warn_of_limit(&mut self) {
         let is_near = self.room() <= ROOM_WARNED;
         if is_near && !self.has_warned_of_limit {
-            self.notify(format!(
-                "You are close to the maximum of {RUNS_MAX} runs. Each new branch is one more."
-            ));
+            self.notify(format!("You are close to the maximum of {RUNS_MAX} runs. Each new branch is one more."));
         }
         self.has_warned_of_limit = is_near;
     }

@@ -18,9 +18,8 @@ pub(crate) fn nodes(
     before: Option<&[ShownNode]>,
 ) -> Vec<ShownNode> {
     let shown = |(id, node): &(NodeId, Option<Node>)| {
-        let is_stopped = under_way
-            .iter()
-            .any(|act| matches!(act, ToldAct::Crash(own) | ToldAct::Wipe(own) if own == id));
+        let is_stopped =
+            under_way.iter().any(|act| matches!(act, ToldAct::Crash(own) | ToldAct::Wipe(own) if own == id));
         let mut shown = match node.as_ref().filter(|_| !is_stopped) {
             Some(node) => described(*id, node),
             None => {
@@ -49,9 +48,7 @@ pub(crate) fn nodes(
         }
         if let Some(earlier) = before.and_then(|nodes| nodes.iter().find(|node| node.id == *id)) {
             let differ = differences(Some(earlier), Some(&shown)).into_iter();
-            shown.changed = differ
-                .map(|(what, then, now)| format!("{what}: {then} → {now}"))
-                .collect();
+            shown.changed = differ.map(|(what, then, now)| format!("{what}: {then} → {now}")).collect();
         }
         shown
     };
@@ -68,10 +65,7 @@ pub(crate) fn described(id: NodeId, node: &Node) -> ShownNode {
         runs: true,
         status: Some(node.status()),
         committed: LogIndex::ZERO,
-        log: LogPatch {
-            from: LogIndex(view.snapshot_index().0 + from as u64 + 1),
-            entries: view.log[from..].to_vec(),
-        },
+        log: LogPatch { from: LogIndex(view.snapshot_index().0 + from as u64 + 1), entries: view.log[from..].to_vec() },
         queues: node.queues_summary(),
         cut: node.cut_outbound(),
         links: node.links().collect(),
@@ -98,11 +92,7 @@ pub(crate) fn differences(one: Option<&ShownNode>, other: Option<&ShownNode>) ->
     let node_name = |node: Option<NodeId>| node.map_or("none".to_owned(), |node| node.to_string());
     let votes = |votes: &[NodeId]| match votes {
         [] => "none".to_owned(),
-        votes => votes
-            .iter()
-            .map(|vote| vote.0.to_string())
-            .collect::<Vec<_>>()
-            .join(", "),
+        votes => votes.iter().map(|vote| vote.0.to_string()).collect::<Vec<_>>().join(", "),
     };
     let factor = |tenths: u8| format!("{}.{}", tenths / 10, tenths % 10);
     let fields = [
@@ -112,22 +102,10 @@ pub(crate) fn differences(one: Option<&ShownNode>, other: Option<&ShownNode>) ->
         ("received votes", votes(&a.votes), votes(&b.votes)),
         ("known leader", node_name(a.leader), node_name(b.leader)),
         ("last entry", a.last_index.to_string(), b.last_index.to_string()),
-        (
-            "durable up to",
-            a.durable_index.to_string(),
-            b.durable_index.to_string(),
-        ),
-        (
-            "committed up to",
-            a.commit_index.to_string(),
-            b.commit_index.to_string(),
-        ),
+        ("durable up to", a.durable_index.to_string(), b.durable_index.to_string()),
+        ("committed up to", a.commit_index.to_string(), b.commit_index.to_string()),
         ("applied up to", a.last_applied.to_string(), b.last_applied.to_string()),
-        (
-            "configuration",
-            a.configuration.to_string(),
-            b.configuration.to_string(),
-        ),
+        ("configuration", a.configuration.to_string(), b.configuration.to_string()),
         ("rejoining", yes_or_no(a.is_rejoining), yes_or_no(b.is_rejoining)),
         ("successor", node_name(a.transfer_to), node_name(b.transfer_to)),
         ("timeout factor", factor(a.stretch_tenths), factor(b.stretch_tenths)),
@@ -170,9 +148,7 @@ fn first_difference(one: &ShownNode, other: &ShownNode) -> Option<LogIndex> {
     let end = |node: &ShownNode| node.log.from.0 + node.log.entries.len() as u64;
     let from = one.log.from.max(other.log.from).0;
     let until = end(one).max(end(other));
-    (from..until)
-        .map(LogIndex)
-        .find(|index| at(one, *index) != at(other, *index))
+    (from..until).map(LogIndex).find(|index| at(one, *index) != at(other, *index))
 }
 
 fn at(node: &ShownNode, index: LogIndex) -> Option<&Entry<ftqueue::Command>> {

@@ -15,25 +15,15 @@ impl Recording {
         let journal = self.journal(parent, None, at);
         let mut calls = journal.open_calls(at);
         calls.sort_by_key(|call| call.client.is_none());
-        let continued = calls.into_iter().filter_map(
-            |OpenCall {
-                 action,
-                 operation,
-                 client,
-                 ..
-             }| {
-                let act = match client {
-                    Some(client) => SimulatedFault::Confine(client, operation.clone(), action.beside?),
-                    None => SimulatedFault::Call(action.beside?, action.label, operation.clone()),
-                };
-                Some((Mark::inherited(action.id), UserAction::Simulate(act)))
-            },
-        );
+        let continued = calls.into_iter().filter_map(|OpenCall { action, operation, client, .. }| {
+            let act = match client {
+                Some(client) => SimulatedFault::Confine(client, operation.clone(), action.beside?),
+                None => SimulatedFault::Call(action.beside?, action.label, operation.clone()),
+            };
+            Some((Mark::inherited(action.id), UserAction::Simulate(act)))
+        });
         let faults = cuts_of_scenario(parent, at).into_iter().chain(missed_acts(parent, at));
-        faults
-            .map(|act| (Mark::inherited(ActionId(0)), act))
-            .chain(continued)
-            .collect()
+        faults.map(|act| (Mark::inherited(ActionId(0)), act)).chain(continued).collect()
     }
 }
 
@@ -50,12 +40,7 @@ fn missed_acts(parent: &Run, at: Instant) -> Vec<UserAction> {
         }
         _ => false,
     };
-    parent
-        .acts_under_way(at)
-        .into_iter()
-        .filter(is_missed)
-        .filter_map(|act| repetition(act, &moment))
-        .collect()
+    parent.acts_under_way(at).into_iter().filter(is_missed).filter_map(|act| repetition(act, &moment)).collect()
 }
 
 /// Returns the act with which a branch does the same to these nodes, if it can.
@@ -67,15 +52,8 @@ pub(crate) fn repetition(act: &ToldAct, moment: &ClusterAt) -> Option<UserAction
         ToldAct::SetPaused(id, paused) => UserAction::SetPaused(id, paused),
         ToldAct::Link { from, to, cut } => {
             // All links of a page have the same delay.
-            let (_, link) = moment
-                .nodes
-                .iter()
-                .find_map(|(_, node)| node.as_ref()?.links().next())?;
-            UserAction::SetLink {
-                from,
-                to,
-                settings: LinkSettings { cut, ..link },
-            }
+            let (_, link) = moment.nodes.iter().find_map(|(_, node)| node.as_ref()?.links().next())?;
+            UserAction::SetLink { from, to, settings: LinkSettings { cut, ..link } }
         }
         ToldAct::Call(ref operation) => UserAction::Submit(operation.clone()),
         ToldAct::Admin(ref request) => UserAction::Admin(request.clone()),

@@ -29,10 +29,7 @@ impl Recording {
         let is_there =
             |check: &mut Check| tape.steps_done(check.node, check.recorded.boot) as u64 >= check.recorded.steps;
         let known: Vec<Check> = self.checks.extract_if(.., is_there).collect();
-        for Check {
-            node, recorded, number, ..
-        } in known
-        {
+        for Check { node, recorded, number, .. } in known {
             let tape = &self.live().checked_run.tape;
             let rebuilt = tape.node_after(node, recorded.boot, recorded.steps as usize);
             let rebuilt = rebuilt.map(|node| node.fingerprint());
@@ -59,11 +56,6 @@ impl Recording {
 
     /// Has a node's state compared with the state that the tape rebuilds. Question `number` gets the result.
     pub(crate) fn request_check(&mut self, number: u32, node: NodeId, recorded: Recorded) {
-        self.checks.push(Check {
-            node,
-            recorded,
-            number,
-            since_ms: None,
-        });
+        self.checks.push(Check { node, recorded, number, since_ms: None });
     }
 }

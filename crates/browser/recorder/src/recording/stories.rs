@@ -61,10 +61,7 @@ impl Recording {
 
     /// Starts to send the story of each run that is shown, or stops that.
     pub(crate) fn send_stories(&mut self, are_wanted: bool) {
-        self.stories = Stories {
-            are_wanted,
-            ..Stories::default()
-        };
+        self.stories = Stories { are_wanted, ..Stories::default() };
     }
 
     /// Reports whether the page shows stories.
@@ -176,10 +173,7 @@ impl Recording {
     /// Prepares a story. That of a link begins with its first episode, or where a branch leaves it.
     fn replay_of(&self, run: &Run, subject: Subject) -> Replay {
         let mut fork = Instant::NEVER;
-        for (part, _) in self
-            .lineage(run, subject.until)
-            .filter(|_| subject.shared_until.is_none())
-        {
+        for (part, _) in self.lineage(run, subject.until).filter(|_| subject.shared_until.is_none()) {
             match part.linked.as_ref().filter(|linked| linked.change.is_none()) {
                 Some(linked) => {
                     return self.replay(run, just_before(linked.from).min(fork), subject.until, &linked.recall);
@@ -196,9 +190,7 @@ impl Recording {
     fn before_clicks(&self, run: &Run, after: Instant, until: Instant) -> Option<Instant> {
         run.journal.as_ref()?;
         let (journal, first) = (self.journal(run, None, until), after.max(self.first_known(run)));
-        let clicks = journal
-            .actions(until)
-            .filter(|(at, action)| *at > first && action.author == Author::Person);
+        let clicks = journal.actions(until).filter(|(at, action)| *at > first && action.author == Author::Person);
         clicks.rev().take(EPISODES_MAX).last().map(|(at, _)| just_before(at))
     }
 
@@ -209,11 +201,7 @@ impl Recording {
             let readers = parts(from).map(|(run, until)| run.checked_run.tape.reader(from.max(run.left()), until));
             readers.map(|reader| reader.bytes()).sum()
         };
-        let bytes_max = if run.journal.is_some() {
-            VISIT_BYTES_MAX
-        } else {
-            TOLD_BYTES_MAX
-        };
+        let bytes_max = if run.journal.is_some() { VISIT_BYTES_MAX } else { TOLD_BYTES_MAX };
         let mut from = after.max(self.first_known(run));
         while until.since(from) > GOES_ON && bytes(from) > bytes_max {
             from = from + Duration(until.since(from).0 / 2);
@@ -221,10 +209,7 @@ impl Recording {
         let from = from.min(latest.unwrap_or(from));
         let first = parts(from).last().map_or(run, |(first, _)| first);
         // A recovery, or the click that starts the first node, comes before the first state.
-        let mut clicks = first
-            .journal
-            .iter()
-            .flat_map(|journal| journal.actions(first.first_state()));
+        let mut clicks = first.journal.iter().flat_map(|journal| journal.actions(first.first_state()));
         let click =
             clicks.find(|(_, action)| action.author == Author::Person && matches!(action.acts[0], ToldAct::Start(_)));
         let cause = first.recovered_at().or(click.map(|(at, _)| at));
@@ -242,37 +227,19 @@ impl Recording {
         if let Some((since, edits)) = run.checked_run.tape.ablations.edited() {
             teller.set_edits(since, edits);
         }
-        let (earlier, journal) = (
-            self.journal(first, Some(after), after),
-            self.journal(run, Some(after), until),
-        );
+        let (earlier, journal) = (self.journal(first, Some(after), after), self.journal(run, Some(after), until));
         teller.continue_after(&earlier, recall);
         // A branch can begin with actions at this very instant.
-        let known = earlier
-            .entries()
-            .iter()
-            .rev()
-            .take_while(|(at, _)| *at == after)
-            .count();
+        let known = earlier.entries().iter().rev().take_while(|(at, _)| *at == after).count();
         for (at, record) in journal.entries().iter().skip_while(|(at, _)| *at < after).skip(known) {
             teller.add(*at, record.clone());
         }
         let inputs = parts.iter().rev().map(|&(part, until)| {
             // A reader begins with the states after an instant.
-            let from = if part.id == first.id {
-                after
-            } else {
-                just_before(part.left())
-            };
+            let from = if part.id == first.id { after } else { just_before(part.left()) };
             (part.id, part.checked_run.tape.reader(from, until), until)
         });
-        Replay {
-            teller,
-            lacks_setup: journal.setup_at(until).is_none(),
-            journal,
-            parts: inputs.collect(),
-            nodes,
-        }
+        Replay { teller, lacks_setup: journal.setup_at(until).is_none(), journal, parts: inputs.collect(), nodes }
     }
 
     /// Returns a teller that knows the nodes at an instant of a run's own tape, and those that run.
@@ -291,14 +258,7 @@ impl Recording {
                 teller.introduce(&mut node, running.is_some(), cut);
             }
         }
-        (
-            teller,
-            moment
-                .nodes
-                .into_iter()
-                .filter_map(|(id, node)| Some((id, node?)))
-                .collect(),
-        )
+        (teller, moment.nodes.into_iter().filter_map(|(id, node)| Some((id, node?))).collect())
     }
 
     /// Replays about so many steps, and sends the story if it is finished.
@@ -339,9 +299,7 @@ impl Recording {
         let until = (subject.limit).map_or(subject.until, |limit| limit.told_until.min(subject.until));
         let (mut episodes, lanes) = match subject.limit {
             Some(limit) => limit.finish(replay.teller, until),
-            None => replay
-                .teller
-                .finish(until, violation_of(run).filter(|_| subject.is_violated)),
+            None => replay.teller.finish(until, violation_of(run).filter(|_| subject.is_violated)),
         };
         if run.lacks_rule() {
             story::abridged::drop_idle(&mut episodes);
@@ -384,13 +342,7 @@ impl Recording {
 
 /// Reports whether a finding at the first violation only repeats the claim about that.
 pub(crate) fn closes(finding: &Finding) -> bool {
-    matches!(
-        finding,
-        Finding::WrongStep {
-            check: Check::Guarantee(..),
-            ..
-        } | Finding::Harm(Harm::TwoLeaders { .. })
-    )
+    matches!(finding, Finding::WrongStep { check: Check::Guarantee(..), .. } | Finding::Harm(Harm::TwoLeaders { .. }))
 }
 
 /// Returns the claim about the first violation of a run.

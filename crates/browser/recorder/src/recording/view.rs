@@ -120,17 +120,14 @@ impl Recording {
         let mut messages: Vec<(NodeId, Arriving)> = match &self.view.shown {
             Some(shown) => {
                 let nodes = shown.nodes.iter();
-                nodes
-                    .flat_map(|node| node.arriving.iter().map(|arriving| (node.id, *arriving)))
-                    .collect()
+                nodes.flat_map(|node| node.arriving.iter().map(|arriving| (node.id, *arriving))).collect()
             }
             None if self.rate == 0.0 => {
                 let live = self.live();
                 let tape = &live.checked_run.tape;
                 let nodes = tape.members().filter_map(|id| tape.node(id));
-                let mut known: Vec<(NodeId, Arriving)> = nodes
-                    .flat_map(|node| node.arriving().map(|arriving| (node.view().id, arriving)))
-                    .collect();
+                let mut known: Vec<(NodeId, Arriving)> =
+                    nodes.flat_map(|node| node.arriving().map(|arriving| (node.view().id, arriving))).collect();
                 // A receiver reports a message only when time continues; its sender has already reported it.
                 for (to, arriving) in sent_messages(live, self.now) {
                     if known.iter().all(|(_, other)| other.message != arriving.message) {
@@ -154,11 +151,7 @@ impl Recording {
         }
         let more = messages.len().saturating_sub(SHOWN_MAX);
         messages.truncate(SHOWN_MAX);
-        Some(OnTheWay {
-            messages,
-            more,
-            grabbed: self.view.grabbed.map(|(_, message)| message),
-        })
+        Some(OnTheWay { messages, more, grabbed: self.view.grabbed.map(|(_, message)| message) })
     }
 
     /// Describes what has changed since the instant that was shown before.
@@ -174,17 +167,10 @@ impl Recording {
         const BEHIND_US: u64 = 1_500_000;
         let run = self.run_shown();
         if let Some(judged) = &run.judged_elsewhere {
-            return Verdict {
-                findings: run.findings(),
-                ..judged.clone()
-            };
+            return Verdict { findings: run.findings(), ..judged.clone() };
         }
         let judgement = run.checked_run.report();
-        let Failures {
-            violation,
-            wrong_step,
-            worse_vote,
-        } = run.shown_failures();
+        let Failures { violation, wrong_step, worse_vote } = run.shown_failures();
         let violation = violation.as_ref();
         // Before the live run starts and commits an entry, there is nothing to check.
         let is_behind = run.id == LIVE && run.checked_run.has_started() && judgement.committed.0 > 0;
@@ -259,9 +245,7 @@ impl Recording {
         let moment = part.checked_run.tape.cluster_at(at);
         let mut shown = self.describe(run, &moment, at, None);
         for node in &mut shown.nodes {
-            node.arriving = sent_messages(part, at)
-                .filter_map(|(to, it)| (to == node.id).then_some(it))
-                .collect();
+            node.arriving = sent_messages(part, at).filter_map(|(to, it)| (to == node.id).then_some(it)).collect();
         }
         Still {
             shown,
@@ -357,12 +341,8 @@ pub(crate) fn timing_of(moment: &ClusterAt) -> raft_core::Timing {
 /// Returns the messages that are in flight according to their senders, each with its receiver.
 fn sent_messages(run: &Run, at: Instant) -> impl Iterator<Item = (NodeId, Arriving)> {
     run.event_index.on_the_way(at).map(|flight| {
-        let arriving = Arriving {
-            message: flight.id,
-            sent: flight.sent,
-            arrives: flight.ends,
-            summary: flight.summary,
-        };
+        let arriving =
+            Arriving { message: flight.id, sent: flight.sent, arrives: flight.ends, summary: flight.summary };
         (flight.to, arriving)
     })
 }

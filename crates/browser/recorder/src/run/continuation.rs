@@ -37,11 +37,7 @@ impl Continuation {
 impl Run {
     /// Returns the continuation from an instant of this run's own tape.
     pub(crate) fn continuation(&self, at: Instant) -> Continuation {
-        self.continuation_with(
-            at,
-            self.checked_run.tape.frames_in_flight(at),
-            Some(self.in_progress(at)),
-        )
+        self.continuation_with(at, self.checked_run.tape.frames_in_flight(at), Some(self.in_progress(at)))
     }
 
     /// Returns the action with which a person's branch or a future begins at an instant. After the steps of a search, it restores
@@ -58,12 +54,6 @@ impl Run {
         in_progress: Option<InProgress>,
     ) -> Continuation {
         let faults = self.branch.iter().flat_map(|branch| branch.lasting_faults_at(at));
-        Continuation {
-            at,
-            frames,
-            in_progress,
-            links: self.links(),
-            faults: faults.collect(),
-        }
+        Continuation { at, frames, in_progress, links: self.links(), faults: faults.collect() }
     }
 }

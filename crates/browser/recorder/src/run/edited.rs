@@ -35,10 +35,7 @@ enum Search {
 impl EditedSteps {
     /// Notes an event of a node, if it is the first use of a guard.
     pub(super) fn note(&mut self, event: &RunEvent) {
-        if let RunEventKind::Reported {
-            node,
-            event: NodeEvent::Raft(Event::Ignored { from, reason }),
-        } = event.what
+        if let RunEventKind::Reported { node, event: NodeEvent::Raft(Event::Ignored { from, reason }) } = event.what
             && let Some(guard) = Guard::of(reason)
             && !(self.guards.iter())
                 .any(|(_, known)| matches!(known, OfChange::Guards { guard: it, .. } if *it == guard))
@@ -89,11 +86,7 @@ impl Run {
         if let Some(first) = self.first_difference()
             && let Some(edit) = self.edits().of(first.line)
         {
-            all.extend(
-                OfChange::of_difference(&first, edit)
-                    .into_iter()
-                    .map(|statement| (first.at, statement)),
-            );
+            all.extend(OfChange::of_difference(&first, edit).into_iter().map(|statement| (first.at, statement)));
         }
         let guards = self.edited_steps.guards.iter();
         all.extend(guards.filter(|(at, _)| !self.edits_at(*at).is_empty()).cloned());
@@ -110,14 +103,7 @@ impl Run {
                 None if has_given_up => Search::GivenUp,
                 None => Search::NotBegun,
             }),
-            guards: Vec::from_iter(
-                before
-                    .edited_steps
-                    .guards
-                    .iter()
-                    .filter(|(then, _)| *then <= at)
-                    .cloned(),
-            ),
+            guards: Vec::from_iter(before.edited_steps.guards.iter().filter(|(then, _)| *then <= at).cloned()),
         };
     }
 }

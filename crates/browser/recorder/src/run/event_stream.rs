@@ -150,9 +150,7 @@ impl TapeReplay {
 
     /// Returns the instant that the replay has reached.
     fn reached(&self) -> Instant {
-        self.reader
-            .earliest()
-            .unwrap_or_else(|| self.checked_run.tape.reached())
+        self.reader.earliest().unwrap_or_else(|| self.checked_run.tape.reached())
     }
 
     /// Replays the next steps and appends their events to `events`, in order. Returns `false` once the replay has ended.

@@ -12,18 +12,10 @@ impl Run {
     pub(crate) fn section(&self, from: Instant, until: Instant) -> Section {
         let (of, ends) = match &self.scenario {
             // The page can have run only its beginning, but the section contains all of it.
-            Some(scenario) => (
-                Source::World(Box::new(scenario.clone())),
-                Instant(scenario.settings.duration.0),
-            ),
+            Some(scenario) => (Source::World(Box::new(scenario.clone())), Instant(scenario.settings.duration.0)),
             None => (self.tape_replay(from, until), self.end()),
         };
-        Section {
-            from,
-            until,
-            ends: until.min(ends),
-            of,
-        }
+        Section { from, until, ends: until.min(ends), of }
     }
 
     /// Returns a replay of the tape between two instants.
@@ -51,12 +43,7 @@ impl Run {
     pub(crate) fn happened_at(&self, at: Instant) -> Vec<RunEvent> {
         let from = Instant(at.0.saturating_sub(1));
         let of = self.tape_replay(from, at);
-        let events = EventStream::of(vec![Section {
-            from: at,
-            until: at,
-            ends: at,
-            of,
-        }]);
+        let events = EventStream::of(vec![Section { from: at, until: at, ends: at, of }]);
         let (mut all, yielder) = (Vec::new(), Yielder::default());
         // The closure never fails.
         let _ = task::run_to_completion(events.replay(&yielder, |event| {
@@ -73,12 +60,7 @@ pub(crate) fn events_since<'a>(lineage: impl Iterator<Item = (&'a Run, Instant)>
     let sections = runs.map(|(run, until)| {
         // A replay starts from the states after an instant.
         let from = Instant(from.max(run.left()).0.saturating_sub(1));
-        Section {
-            from,
-            until,
-            ends: until,
-            of: run.tape_replay(from, until),
-        }
+        Section { from, until, ends: until, of: run.tape_replay(from, until) }
     });
     let mut sections: Vec<Section> = sections.collect();
     sections.reverse();

@@ -27,11 +27,7 @@ impl ExternalEvent {
     /// Returns `None` for events that nodes report: a replay of the tape produces those.
     pub(super) fn of(what: RunEventKind) -> Option<ExternalEvent> {
         Some(match what {
-            RunEventKind::Invoked {
-                client,
-                call,
-                operation,
-            } => ExternalEvent::Invoked(client, call.0, operation),
+            RunEventKind::Invoked { client, call, operation } => ExternalEvent::Invoked(client, call.0, operation),
             RunEventKind::Returned { client, call, result } => ExternalEvent::Returned(client, call.0, result),
             RunEventKind::GaveUp { client, call } => ExternalEvent::GaveUp(client, call.0),
             RunEventKind::FaultBegan { fault, text } => ExternalEvent::FaultBegan(fault, text),
@@ -52,9 +48,7 @@ impl ExternalEvent {
         events: impl IntoIterator<Item = RunEvent>,
         sent: Vec<SentWrite>,
     ) -> Vec<(Instant, ExternalEvent)> {
-        let events = events
-            .into_iter()
-            .filter_map(|event| Some((event.at, ExternalEvent::of(event.what)?)));
+        let events = events.into_iter().filter_map(|event| Some((event.at, ExternalEvent::of(event.what)?)));
         let sent = sent.into_iter().map(|(at, client, (session, sequence))| {
             (at, ExternalEvent::OfCall(client, ClientEvent::Sent(session, sequence)))
         });
@@ -66,21 +60,14 @@ impl ExternalEvent {
     /// Returns the event as the timeline and exports show it, or `None` if they do not show it.
     pub(super) fn what(self) -> Option<RunEventKind> {
         Some(match self {
-            ExternalEvent::Invoked(client, call, operation) => RunEventKind::Invoked {
-                client,
-                call: CallNumber(call),
-                operation,
-            },
+            ExternalEvent::Invoked(client, call, operation) => {
+                RunEventKind::Invoked { client, call: CallNumber(call), operation }
+            }
             ExternalEvent::OfCall(..) => return None,
-            ExternalEvent::Returned(client, call, result) => RunEventKind::Returned {
-                client,
-                call: CallNumber(call),
-                result,
-            },
-            ExternalEvent::GaveUp(client, call) => RunEventKind::GaveUp {
-                client,
-                call: CallNumber(call),
-            },
+            ExternalEvent::Returned(client, call, result) => {
+                RunEventKind::Returned { client, call: CallNumber(call), result }
+            }
+            ExternalEvent::GaveUp(client, call) => RunEventKind::GaveUp { client, call: CallNumber(call) },
             ExternalEvent::FaultBegan(fault, text) => RunEventKind::FaultBegan { fault, text },
             ExternalEvent::FaultEnded(fault) => RunEventKind::FaultEnded { fault },
             ExternalEvent::Lost(node) => RunEventKind::Lost { node },

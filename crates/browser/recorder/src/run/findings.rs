@@ -94,10 +94,7 @@ impl Run {
         found.first()?;
         let mut present = self.shown_harms(at);
         present.retain(|harm| self.branch.is_some() || harm.leader().is_none());
-        let lasting = found
-            .iter()
-            .map(|(_, harm)| *harm)
-            .filter(|harm| harm.leader().is_none());
+        let lasting = found.iter().map(|(_, harm)| *harm).filter(|harm| harm.leader().is_none());
         present.into_iter().chain(lasting).min_by_key(|harm| harm.is_conflict())
     }
 
@@ -108,11 +105,7 @@ impl Run {
         let is_excused = self.checked_run.report().cause.is_some();
         let violations = (failures.worse_vote.into_iter()).chain(failures.violation.filter(|_| !is_excused));
         let first = (failures.wrong_step.into_iter().map(LaterStep::Rule)).chain(violations.map(LaterStep::Guarantee));
-        let later = self
-            .checked_run
-            .later_steps()
-            .iter()
-            .filter(|step| !self.hides(step.at()));
+        let later = self.checked_run.later_steps().iter().filter(|step| !self.hides(step.at()));
         let mut steps = Vec::from_iter(first.chain(later.cloned()).filter_map(wrong_step));
         steps.sort_by_key(|(at, check, _)| (*at, check.node()));
         steps.dedup_by_key(|(at, check, _)| (*at, check.node()));
@@ -153,9 +146,7 @@ impl Run {
         // The rebuilt instant is costly, so it only confirms what the running nodes show.
         let seen = self.evidence.harm_at(at, &self.witnesses(at, running(), &[]));
         if seen.into_iter().any(|harm| self.evidence.is_new(harm)) {
-            self.shown_harms(at)
-                .into_iter()
-                .for_each(|harm| self.evidence.add(at, harm));
+            self.shown_harms(at).into_iter().for_each(|harm| self.evidence.add(at, harm));
         }
     }
 
@@ -210,11 +201,8 @@ fn wrong_step(failure: LaterStep) -> Option<(Instant, Check, String)> {
     match failure {
         LaterStep::Rule(step) => Some((step.at, Check::Rule(step.node, step.rule), step.detail)),
         LaterStep::Guarantee(violation) => {
-            let guarantee = if violation.is_minority_commit {
-                Guarantee::CommitByMajority
-            } else {
-                violation.guarantee
-            };
+            let guarantee =
+                if violation.is_minority_commit { Guarantee::CommitByMajority } else { violation.guarantee };
             let check = Check::Guarantee(violation.node, guarantee);
             restates_rule(violation.guarantee).then_some((violation.at, check, violation.detail))
         }

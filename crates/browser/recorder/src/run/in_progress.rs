@@ -81,15 +81,9 @@ impl Run {
         let (mut submitted, mut since) = (Vec::new(), self.left());
         if let Some(work) = &branch.in_progress {
             // The branch reports these calls as its own.
-            let new = work
-                .calls
-                .iter()
-                .filter(|call| !branch.call_numbers.contains_key(&call.client));
-            submitted.extend(
-                new.map(|call| &call.operation)
-                    .chain(&work.queued)
-                    .map(|operation| (operation.clone(), None)),
-            );
+            let new = work.calls.iter().filter(|call| !branch.call_numbers.contains_key(&call.client));
+            submitted
+                .extend(new.map(|call| &call.operation).chain(&work.queued).map(|operation| (operation.clone(), None)));
         }
         for (ticket, (when, act)) in branch.acts.iter().enumerate().filter(|(_, (when, _))| *when <= at) {
             match act {
@@ -115,8 +109,7 @@ impl Run {
     /// Notes that the live cluster has so many unanswered requests, with a new one if a person has made it.
     pub(crate) fn follow_requests(&mut self, at: Instant, added: Option<AdminRequest>, waiting: usize) {
         let ended = None;
-        self.requests
-            .extend(added.map(|request| MadeRequest { at, request, ended }));
+        self.requests.extend(added.map(|request| MadeRequest { at, request, ended }));
         let open = self.requests.iter_mut().rev().filter(|made| made.ended.is_none());
         open.skip(waiting).for_each(|made| made.ended = Some(at));
     }
@@ -133,16 +126,9 @@ impl Run {
         });
         // Requests end in their order.
         let mut ends = branch.world.admin_results().iter().map(|(ended, ..)| *ended);
-        let made = |(at, request): (Instant, &AdminRequest)| MadeRequest {
-            at,
-            request: request.clone(),
-            ended: ends.next(),
-        };
-        continued
-            .map(|request| (self.left(), request))
-            .chain(own)
-            .map(made)
-            .collect()
+        let made =
+            |(at, request): (Instant, &AdminRequest)| MadeRequest { at, request: request.clone(), ended: ends.next() };
+        continued.map(|request| (self.left(), request)).chain(own).map(made).collect()
     }
 
     /// Returns the requests about the members or the leader that were unanswered at an instant, oldest first.
@@ -159,9 +145,7 @@ impl Run {
     fn requests_at_leader(&self, at: Instant) -> Vec<AdminRequest> {
         let nodes = self.checked_run.tape.cluster_at(at).nodes;
         let running = nodes.iter().filter_map(|(_, node)| node.as_ref());
-        let leader = running
-            .filter(|node| node.view().role == Role::Leader)
-            .max_by_key(|node| node.view().term);
+        let leader = running.filter(|node| node.view().role == Role::Leader).max_by_key(|node| node.view().term);
         let open = leader.into_iter().flat_map(|node| node.open_requests());
         let requests = open.filter_map(|(id, body)| match body {
             Request::Admin(request) if number_of(id) == ADMIN_NUMBER => Some(AdminRequest::clone(request)),

@@ -31,20 +31,12 @@ pub(crate) struct Mark {
 impl Mark {
     /// Returns the mark of an act that belongs to this action.
     pub(crate) fn new(id: ActionId, author: Author) -> Mark {
-        Mark {
-            id,
-            author,
-            is_inherited: false,
-            is_idle: false,
-        }
+        Mark { id, author, is_inherited: false, is_idle: false }
     }
 
     /// Returns the mark of an act that continues this action of an earlier run.
     pub(crate) fn inherited(id: ActionId) -> Mark {
-        Mark {
-            is_inherited: true,
-            ..Mark::new(id, Author::Page)
-        }
+        Mark { is_inherited: true, ..Mark::new(id, Author::Page) }
     }
 }
 
@@ -63,12 +55,8 @@ impl Run {
     /// Carries out an act at the end of a branch. Acts of one kind at one instant are one action.
     pub(crate) fn act_as(&mut self, author: Author, act: &UserAction) {
         let Some(branch) = &self.branch else { return };
-        let of_instant = branch
-            .acts
-            .iter()
-            .zip(&branch.marks)
-            .rev()
-            .take_while(|((at, _), _)| *at == branch.world.now());
+        let of_instant =
+            branch.acts.iter().zip(&branch.marks).rev().take_while(|((at, _), _)| *at == branch.world.now());
         let mut told_acts = of_instant.filter_map(|((_, act), mark)| Some((told(act, *mark)?, mark)));
         // As in the live run, the first act of the last action decides.
         let first = told_acts.next().map(|last| {
@@ -78,10 +66,7 @@ impl Run {
         let joined = first.filter(|(first, mark)| {
             mark.author == author && ToldAct::of(act).is_some_and(|next| first.goes_with(&next))
         });
-        self.act_with(
-            Mark::new(joined.map_or(branch.next_action, |(_, mark)| mark.id), author),
-            act,
-        );
+        self.act_with(Mark::new(joined.map_or(branch.next_action, |(_, mark)| mark.id), author), act);
     }
 
     /// Returns a new act in the form that keeps the order of the person's calls. A stored act must be replayed as it is.
@@ -140,14 +125,9 @@ impl Run {
 
     /// Returns a number that none of its actions has.
     pub(super) fn next_action(&self) -> ActionId {
-        let written = self
-            .journal
-            .iter()
-            .flat_map(|journal| journal.actions(Instant::NEVER))
-            .map(|(_, action)| after(action.id));
-        written
-            .chain(self.branch.as_ref().map(|branch| branch.next_action))
-            .fold(ActionId(1), ActionId::max)
+        let written =
+            self.journal.iter().flat_map(|journal| journal.actions(Instant::NEVER)).map(|(_, action)| after(action.id));
+        written.chain(self.branch.as_ref().map(|branch| branch.next_action)).fold(ActionId(1), ActionId::max)
     }
 
     /// Adds an entry that the page has written.
@@ -186,10 +166,7 @@ impl Run {
     /// Returns the acts that real nodes may not have carried out yet at an instant. Their clocks differ, and messages take time.
     pub(crate) fn acts_under_way(&self, at: Instant) -> Vec<&ToldAct> {
         let lasting = self.journal.iter().flat_map(|journal| journal.lasting_acts(at));
-        lasting
-            .filter(|(then, _)| at.since(*then) < UNDER_WAY_MAX)
-            .map(|(_, act)| act)
-            .collect()
+        lasting.filter(|(then, _)| at.since(*then) < UNDER_WAY_MAX).map(|(_, act)| act).collect()
     }
 
     /// Adds its entries up to an instant to the journal of the runs before it. If it has none, it guesses those after `guessed_from`.
@@ -206,19 +183,12 @@ impl Run {
             (None, None, Some(from)) => self.guess_entries(&Journal::default(), from, until),
             (None, None, None) => Vec::new(),
         };
-        entries
-            .into_iter()
-            .take_while(|(at, _)| *at <= until)
-            .for_each(|(at, record)| journal.add(at, record));
+        entries.into_iter().take_while(|(at, _)| *at <= until).for_each(|(at, record)| journal.add(at, record));
     }
 
     fn derive_entries(&self, branch: &Branch, earlier: &Journal) -> Vec<Entry> {
         let mut calls = Calls::after(earlier, self.left());
-        let mut setup = earlier.setup_at(self.left()).map(|setup| Setup {
-            has_disks: true,
-            node_count: None,
-            ..setup
-        });
+        let mut setup = earlier.setup_at(self.left()).map(|setup| Setup { has_disks: true, node_count: None, ..setup });
         let mut entries = Vec::from_iter(setup.map(|setup| (self.left(), Record::Setup(setup))));
         let mut callers = Vec::new();
         for (&(at, ref act), &mark) in branch.acts.iter().zip(&branch.marks) {
@@ -244,12 +214,7 @@ impl Run {
                 None => {}
             }
             callers.push(caller);
-            entries.extend(
-                setup
-                    .as_mut()
-                    .and_then(|setup| change(setup, act))
-                    .map(|setup| (at, Record::Setup(setup))),
-            );
+            entries.extend(setup.as_mut().and_then(|setup| change(setup, act)).map(|setup| (at, Record::Setup(setup))));
         }
         drop_stops_of_restarts(&mut entries);
         let caller_of = |calls: &mut Calls, at, client, operation: &_| match branch.world.ticket_of(client, at) {
@@ -286,11 +251,7 @@ fn action_of(act: &UserAction, told: ToldAct, mark: Mark) -> JournalAction {
         }
         _ => (None, None),
     };
-    JournalAction {
-        beside,
-        label,
-        ..JournalAction::new(mark.id, mark.author, told)
-    }
+    JournalAction { beside, label, ..JournalAction::new(mark.id, mark.author, told) }
 }
 
 /// Applies an act to the settings, and returns them if it is about them.

@@ -53,12 +53,9 @@ pub(crate) struct FirstLinked {
 impl Linked {
     /// Returns the calls from before its beginning that are still open at an instant.
     pub(crate) fn calls_open_at(&self, at: Instant) -> impl Iterator<Item = &OpenCall> {
-        self.open_calls.iter().filter(move |call| {
-            !self
-                .results
-                .iter()
-                .any(|(ended, client, _)| *ended <= at && *client == call.client)
-        })
+        self.open_calls
+            .iter()
+            .filter(move |call| !self.results.iter().any(|(ended, client, _)| *ended <= at && *client == call.client))
     }
 }
 
@@ -92,13 +89,8 @@ impl FirstLinked {
                 .into_iter()
                 .for_each(|(at, record)| journal.add(at, record));
             if self.has_disks
-                && let Some(node) = run
-                    .checked_run
-                    .tape
-                    .cluster_at(self.until)
-                    .nodes
-                    .into_iter()
-                    .find_map(|(_, node)| node)
+                && let Some(node) =
+                    run.checked_run.tape.cluster_at(self.until).nodes.into_iter().find_map(|(_, node)| node)
             {
                 journal.add(first, Record::Setup(Setup::of(&node, true)));
             }
@@ -118,23 +110,12 @@ impl FirstLinked {
             }
             _ => None,
         });
-        let calls = self
-            .calls
-            .iter()
-            .map(|(at, operation, id)| (*at, ToldAct::Call(operation.clone()), Some(*id), None));
-        let settings = self
-            .settings
-            .iter()
-            .map(|(at, setting)| (*at, ToldAct::Set(*setting), None, None));
+        let calls =
+            self.calls.iter().map(|(at, operation, id)| (*at, ToldAct::Call(operation.clone()), Some(*id), None));
+        let settings = self.settings.iter().map(|(at, setting)| (*at, ToldAct::Set(*setting), None, None));
         let mut journal = Journal::default();
         for ((at, act, beside, client), id) in waiting.chain(calls).chain(settings).zip((FIRST_ID..).map(ActionId)) {
-            journal.add(
-                at,
-                Record::Action(JournalAction {
-                    beside,
-                    ..JournalAction::new(id, Author::Person, act)
-                }),
-            );
+            journal.add(at, Record::Action(JournalAction { beside, ..JournalAction::new(id, Author::Person, act) }));
             if let Some(call) = self.open_calls.iter().find(|call| Some(call.client) == client) {
                 journal.add(at, Record::Begun(id, call.client, call.operation.clone()));
                 if let Some((session, sequence)) = call.key {

@@ -38,11 +38,7 @@ struct Packed<T> {
 
 impl<T> Default for PackedLog<T> {
     fn default() -> PackedLog<T> {
-        PackedLog {
-            parts: VecDeque::new(),
-            recent: Vec::new(),
-            packed_bytes: 0,
-        }
+        PackedLog { parts: VecDeque::new(), recent: Vec::new(), packed_bytes: 0 }
     }
 }
 
@@ -101,15 +97,9 @@ impl PackedPart {
         let first = times().next().unwrap_or_default();
         let last = times().max().unwrap_or_default();
         let near = |(at, item): (Instant, T)| (at.0.wrapping_sub(first.0) as i64, item);
-        let packed = Packed {
-            first,
-            items: items.into_iter().map(near).collect(),
-        };
+        let packed = Packed { first, items: items.into_iter().map(near).collect() };
         let bytes = codec::encode(&packed);
-        PackedPart {
-            last,
-            bytes: bytes.into(),
-        }
+        PackedPart { last, bytes: bytes.into() }
     }
 
     fn items<T: DeserializeOwned>(&self) -> impl Iterator<Item = (Instant, T)> {
@@ -149,9 +139,7 @@ mod tests {
             log.push(Instant(at), at);
         }
         let before = log.bytes();
-        log.forget_before(Instant(90_000), |gone| {
-            gone.into_iter().filter(|(_, item)| *item == 17).collect()
-        });
+        log.forget_before(Instant(90_000), |gone| gone.into_iter().filter(|(_, item)| *item == 17).collect());
         assert!(log.bytes() < before / 5, "{} of {before}", log.bytes());
         assert_eq!(log.iter().next(), Some((Instant(17), 17)));
         assert!(log.iter().skip(1).all(|(at, _)| at.0 > 90_000 - PART as u64));

@@ -65,9 +65,7 @@ impl Run {
                 run.record_all(segments);
                 while run.work(1 << 16) {}
                 let events = progress.events as f64 / EVENTS_MAX as f64;
-                yielder
-                    .pause((progress.now.0 as f64 / whole).max(events).min(0.99))
-                    .await;
+                yielder.pause((progress.now.0 as f64 / whole).max(events).min(0.99)).await;
             },
         )
         .await;
@@ -90,14 +88,8 @@ impl Run {
 
     /// Reports whether it is a scenario about harm in which a search sets each timer by hand at this instant.
     pub(super) fn has_timers_by_hand(&self, at: Instant) -> bool {
-        let moves = self
-            .scenario
-            .as_ref()
-            .filter(|it| it.settings.is_about_harm())
-            .map(|it| &it.moves);
-        moves
-            .and_then(|moves| moves.first())
-            .is_some_and(|(first, _)| *first <= at)
+        let moves = self.scenario.as_ref().filter(|it| it.settings.is_about_harm()).map(|it| &it.moves);
+        moves.and_then(|moves| moves.first()).is_some_and(|(first, _)| *first <= at)
     }
 
     /// Returns the statements about what a scenario without a rule does to disks.
@@ -115,11 +107,7 @@ impl Run {
             FaultSpec::GoBack { stays_behind, .. } => Some((ended, OfChange::RolledBack { except: stays_behind })),
             _ => None,
         };
-        let faults = self
-            .scenario_cuts
-            .iter()
-            .filter(|_| self.lacks_rule())
-            .flat_map(ScenarioCuts::begun);
+        let faults = self.scenario_cuts.iter().filter(|_| self.lacks_rule()).flat_map(ScenarioCuts::begun);
         faults.filter_map(of_fault).chain(moves.filter_map(statement)).collect()
     }
 

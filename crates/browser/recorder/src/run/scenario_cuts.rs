@@ -27,11 +27,7 @@ struct Cut {
 impl ScenarioCuts {
     /// Starts without any cut.
     pub fn new(scenario: &Scenario) -> ScenarioCuts {
-        ScenarioCuts {
-            nodes: scenario.settings.nodes,
-            faults: Vec::new(),
-            healthy: None,
-        }
+        ScenarioCuts { nodes: scenario.settings.nodes, faults: Vec::new(), healthy: None }
     }
 
     /// Notes the start or the end of a fault. The scenario alone does not tell them: a run skips some faults, and ends
@@ -53,11 +49,7 @@ impl ScenarioCuts {
                 };
                 self.faults.extend(what.map(|what| Cut {
                     number: *fault,
-                    fault: Fault {
-                        at: event.at,
-                        lasts: planned.lasts,
-                        what,
-                    },
+                    fault: Fault { at: event.at, lasts: planned.lasts, what },
                     ended: Instant::NEVER,
                 }));
             }

@@ -10,11 +10,8 @@ use super::*;
 /// If the disks are too slow for the nodes to agree at the end, only that is not checked. Everything else is.
 #[test]
 fn a_run_whose_nodes_cannot_agree_is_still_checked_to_its_end() {
-    let options = ScenarioOptions {
-        seconds: Some(2),
-        flush: Some(Duration::from_millis(10_000)),
-        ..ScenarioOptions::default()
-    };
+    let options =
+        ScenarioOptions { seconds: Some(2), flush: Some(Duration::from_millis(10_000)), ..ScenarioOptions::default() };
     let outcome = sim::run(&Scenario::drawn(0, options), |_| true);
     assert!(outcome.convergence_unjudged.is_some());
     let judged = verdict_of(outcome);

@@ -29,9 +29,6 @@ violating_steps: violating_steps(outcome.worse_vote.as_ref(), outcome.violation.
 pub(crate) fn violating_steps(worse_vote: Option<&Violation>, first: Option<&Violation>) -> Vec<ReportedViolation> {
     let commit = first
         .filter(|first| first.is_minority_commit)
-        .map(|first| ReportedViolation {
-            guarantee: Guarantee::CommitByMajority,
-            ..first.reported()
-        });
+        .map(|first| ReportedViolation { guarantee: Guarantee::CommitByMajority, ..first.reported() });
     worse_vote.map(Violation::reported).into_iter().chain(commit).collect()
 }

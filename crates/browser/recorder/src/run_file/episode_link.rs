@@ -63,30 +63,13 @@ pub(crate) fn write(saved: SavedRun, linked: Vec<Linked>) -> Option<String> {
     if saved.bytes() > INPUT_BYTES_MAX {
         return None;
     }
-    let SavedRun {
-        head,
-        root,
-        client_events,
-        ablations,
-        alterations,
-        unanswered,
-        journals,
-        node_names,
-    } = saved;
+    let SavedRun { head, root, client_events, ablations, alterations, unanswered, journals, node_names } = saved;
     let root = match root {
         Root::Segments(reader) => ShortRoot::Inputs(Inputs::of(reader)?),
         Root::Scenario(bytes) => ShortRoot::Scenario(bytes),
     };
-    let content = Content {
-        build: BUILD.to_owned(),
-        head,
-        linked,
-        client_events,
-        ablations,
-        alterations,
-        unanswered,
-        root,
-    };
+    let content =
+        Content { build: BUILD.to_owned(), head, linked, client_events, ablations, alterations, unanswered, root };
     let body = if node_names.is_empty() {
         postcard::to_vec(&(content, journals))
     } else {
@@ -123,15 +106,13 @@ pub fn episode_body_of(text: &str) -> Result<(u8, Vec<u8>), RunFileError> {
     if version > VERSION {
         return Err(RunFileError::NewerLink);
     }
-    let packed = rest.get(..length).ok_or_else(|| RunFileError::CutLink {
-        missing: (length - rest.len()).saturating_mul(4).div_ceil(3),
-    })?;
+    let packed = rest
+        .get(..length)
+        .ok_or_else(|| RunFileError::CutLink { missing: (length - rest.len()).saturating_mul(4).div_ceil(3) })?;
     if crc32fast::hash(packed) != checksum {
         return Err(RunFileError::Damaged);
     }
-    decompress_to_vec_with_limit(packed, BODY_BYTES_MAX)
-        .map(|body| (version, body))
-        .map_err(|_| RunFileError::Damaged)
+    decompress_to_vec_with_limit(packed, BODY_BYTES_MAX).map(|body| (version, body)).map_err(|_| RunFileError::Damaged)
 }
 
 /// What a link has.
@@ -150,9 +131,7 @@ pub(crate) fn read(text: &str) -> Result<EpisodeLink, RunFileError> {
     let (version, body) = episode_body_of(text)?;
     if version < VERSION {
         let (content, _) = take_within(&body, MEMORY_BYTES_MAX).map_err(|_| UNREADABLE)?;
-        return unpack(content, Journals::default(), |first: FirstLinked| {
-            (first.linked(), Some(first))
-        });
+        return unpack(content, Journals::default(), |first: FirstLinked| (first.linked(), Some(first)));
     }
     let ((content, journals), rest) = take_within(&body, MEMORY_BYTES_MAX).map_err(|_| UNREADABLE)?;
     let mut link = unpack(content, journals, |linked| (linked, None))?;
@@ -167,25 +146,11 @@ fn unpack<L>(
     journals: Journals,
     convert: fn(L) -> (Linked, Option<FirstLinked>),
 ) -> Result<EpisodeLink, RunFileError> {
-    let Content {
-        build,
-        head,
-        linked,
-        client_events,
-        ablations,
-        alterations,
-        unanswered,
-        root,
-    } = content;
+    let Content { build, head, linked, client_events, ablations, alterations, unanswered, root } = content;
     let linked = Vec::from_iter(linked.into_iter().map(convert));
     for (linked, first) in &linked {
-        let of_first = first
-            .iter()
-            .flat_map(|first| [first.waiting.len(), first.calls.len(), first.settings.len()]);
-        if of_first
-            .chain([linked.open_calls.len(), linked.results.len()])
-            .any(|length| length > CALLS_MAX)
-        {
+        let of_first = first.iter().flat_map(|first| [first.waiting.len(), first.calls.len(), first.settings.len()]);
+        if of_first.chain([linked.open_calls.len(), linked.results.len()]).any(|length| length > CALLS_MAX) {
             return Err(RunFileError::TooLarge);
         }
     }
@@ -197,22 +162,12 @@ fn unpack<L>(
     }
     let root = match root {
         ShortRoot::Inputs(inputs) => {
-            let segments = inputs
-                .segments(INPUT_BYTES_MAX)
-                .ok_or_else(|| UNREADABLE.in_file_of(&build))?;
+            let segments = inputs.segments(INPUT_BYTES_MAX).ok_or_else(|| UNREADABLE.in_file_of(&build))?;
             Root::Segments(segments.into_iter().collect())
         }
         ShortRoot::Scenario(bytes) => Root::Scenario(bytes),
     };
-    let saved = SavedRun {
-        head,
-        root,
-        client_events,
-        ablations,
-        alterations,
-        unanswered,
-        journals,
-        node_names: Vec::new(),
-    };
+    let saved =
+        SavedRun { head, root, client_events, ablations, alterations, unanswered, journals, node_names: Vec::new() };
     Ok(EpisodeLink { saved, linked, build })
 }

@@ -68,9 +68,7 @@ impl RunFileError {
     /// Returns the error for a file that `build` saved. Content that only another build can read is not an error of the file.
     pub(crate) fn in_file_of(self, build: &str) -> RunFileError {
         match self {
-            RunFileError::Wrong(_) if build != BUILD => RunFileError::OtherBuild {
-                build: build.to_owned(),
-            },
+            RunFileError::Wrong(_) if build != BUILD => RunFileError::OtherBuild { build: build.to_owned() },
             RunFileError::Wrong(what) if build == UNKNOWN_BUILD => RunFileError::UnnamedBuild(what),
             why => why,
         }
@@ -125,21 +123,18 @@ impl fmt::Display for RunFileError {
                 bytes.div_ceil(MEGABYTE as u64),
                 FILE_BYTES_MAX / MEGABYTE
             ),
-            RunFileError::CutLink { missing } => write!(
-                f,
-                "a chat has cut or wrapped it, and about {missing} characters are missing"
-            ),
+            RunFileError::CutLink { missing } => {
+                write!(f, "a chat has cut or wrapped it, and about {missing} characters are missing")
+            }
             RunFileError::NewerLink => {
                 f.write_str("a later version of FTQueue has made it. Reload this page to get a newer build")
             }
-            RunFileError::LongLink => write!(
-                f,
-                "it is longer than any link that FTQueue creates. Ask for the run as a file"
-            ),
-            RunFileError::NoRoom { runs_max } => write!(
-                f,
-                "there would be more than {runs_max} runs, the maximum. Delete some first"
-            ),
+            RunFileError::LongLink => {
+                write!(f, "it is longer than any link that FTQueue creates. Ask for the run as a file")
+            }
+            RunFileError::NoRoom { runs_max } => {
+                write!(f, "there would be more than {runs_max} runs, the maximum. Delete some first")
+            }
             RunFileError::TooLarge => write!(
                 f,
                 "it is too large: a run can have at most {} MB unpacked and {} million steps. Save a shorter run",
@@ -184,32 +179,14 @@ mod tests {
         let unnamed = || UNKNOWN_BUILD.to_owned();
         let all = [
             (RunFileError::Foreign, "not a run of FTQueue", ".ftqr"),
+            (RunFileError::Older { version: 1 }, "an earlier version", "Open it with a build of"),
+            (RunFileError::Newer { version: 9, build: build() }, "a later version", "Open it with build c0ffee"),
             (
-                RunFileError::Older { version: 1 },
-                "an earlier version",
-                "Open it with a build of",
-            ),
-            (
-                RunFileError::Newer {
-                    version: 9,
-                    build: build(),
-                },
-                "a later version",
-                "Open it with build c0ffee",
-            ),
-            (
-                RunFileError::Newer {
-                    version: 9,
-                    build: unnamed(),
-                },
+                RunFileError::Newer { version: 9, build: unnamed() },
                 "a later version",
                 "Open it with the FTQueue version that recorded it",
             ),
-            (
-                RunFileError::OtherBuild { build: build() },
-                "cannot rebuild its nodes",
-                "Open it with build c0ffee",
-            ),
+            (RunFileError::OtherBuild { build: build() }, "cannot rebuild its nodes", "Open it with build c0ffee"),
             (
                 RunFileError::OtherBuild { build: unnamed() },
                 "cannot rebuild its nodes",
@@ -221,47 +198,23 @@ mod tests {
                 "the version that recorded it",
             ),
             (RunFileError::Damaged, "damaged", "Copy it again"),
-            (
-                RunFileError::TooLong { bytes: 400_000_000 },
-                "382 MB",
-                "save a shorter one",
-            ),
+            (RunFileError::TooLong { bytes: 400_000_000 }, "382 MB", "save a shorter one"),
             (RunFileError::LongLink, "longer than any link", "as a file"),
             (RunFileError::NoRoom { runs_max: 32 }, "32 runs", "Delete some"),
             (RunFileError::TooLarge, "too large", "Save a shorter run"),
-            (
-                RunFileError::Wrong("its end is missing"),
-                "its end is missing",
-                "save it again",
-            ),
-            (
-                RunFileError::Timing(TimingError::NoHeartbeat),
-                "heartbeat interval is 0",
-                "without that branch",
-            ),
+            (RunFileError::Wrong("its end is missing"), "its end is missing", "save it again"),
+            (RunFileError::Timing(TimingError::NoHeartbeat), "heartbeat interval is 0", "without that branch"),
             (
                 RunFileError::Scenario(FileError::Timing(TimingError::NoHeartbeat)),
                 "no leader could be elected",
                 "It must be longer",
             ),
-            (
-                RunFileError::Scenario(FileError::Foreign),
-                "not a run of FTQueue",
-                "`ftq sim --trace`",
-            ),
-            (
-                RunFileError::Scenario(FileError::Version(1)),
-                "version 1",
-                "this program reads version",
-            ),
+            (RunFileError::Scenario(FileError::Foreign), "not a run of FTQueue", "`ftq sim --trace`"),
+            (RunFileError::Scenario(FileError::Version(1)), "version 1", "this program reads version"),
             (RunFileError::Scenario(FileError::Damaged), "damaged", "create it again"),
             (RunFileError::Scenario(FileError::TooLong), "at most", "shorter"),
             (RunFileError::Scenario(FileError::TooMuch), "more operations", "shorter"),
-            (
-                RunFileError::Scenario(FileError::Absurd("so many clients")),
-                "so many clients",
-                "create it again",
-            ),
+            (RunFileError::Scenario(FileError::Absurd("so many clients")), "so many clients", "create it again"),
         ];
         for (error, what, remedy) in all {
             let said = error.to_string();

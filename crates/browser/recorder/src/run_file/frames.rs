@@ -34,12 +34,7 @@ impl FrameWriter {
 
     pub(super) fn with_level(level: u8) -> FrameWriter {
         let flags = create_comp_flags_from_zip_params(level.into(), 0, 0);
-        FrameWriter {
-            compressor: Box::new(CompressorOxide::new(flags)),
-            packed: Vec::new(),
-            total: 0,
-            flushed: 0,
-        }
+        FrameWriter { compressor: Box::new(CompressorOxide::new(flags)), packed: Vec::new(), total: 0, flushed: 0 }
     }
 
     /// Adds a frame.

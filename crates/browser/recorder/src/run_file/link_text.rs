@@ -31,9 +31,8 @@ pub(crate) fn from_base64(link: &str) -> Vec<Vec<u8>> {
     let is_space = |letter: char| letter.is_whitespace() || "\u{200b}\u{200c}\u{200d}\u{ad}\u{feff}".contains(letter);
     // Three readings: up to the first other character; across line breaks and spaces; and across quotation marks, too.
     let unbroken: String = plain.chars().take_while(|letter| is_letter(*letter)).collect();
-    let joined: String = (plain.chars().filter(|letter| !is_space(*letter)))
-        .take_while(|letter| is_letter(*letter))
-        .collect();
+    let joined: String =
+        (plain.chars().filter(|letter| !is_space(*letter))).take_while(|letter| is_letter(*letter)).collect();
     let all: String = plain.chars().filter(|letter| is_letter(*letter)).collect();
     let mut found: Vec<Vec<u8>> = Vec::new();
     for base64 in [joined, unbroken, all] {
@@ -107,10 +106,7 @@ mod tests {
             let base64 = to_base64(&sample(length));
             assert_eq!(from_base64(&base64).first(), Some(&sample(length)));
             assert!(base64.bytes().all(|letter| ALPHABET.contains(&letter)));
-            assert!(
-                base64.ends_with(|letter: char| letter.is_ascii_alphanumeric()),
-                "{base64}"
-            );
+            assert!(base64.ends_with(|letter: char| letter.is_ascii_alphanumeric()), "{base64}");
         }
     }
 

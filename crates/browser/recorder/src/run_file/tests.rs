@@ -26,11 +26,7 @@ fn head() -> Head {
 
 /// Inputs of node 2 in its first boot.
 fn segment(segment: TapeSegment) -> NodeSegment {
-    NodeSegment {
-        node: NodeId(2),
-        boot: 1,
-        segment,
-    }
+    NodeSegment { node: NodeId(2), boot: 1, segment }
 }
 
 const ENDED: TapeSegment = TapeSegment::Ended { at: Instant(9) };
@@ -70,10 +66,7 @@ fn a_file_reads_back_as_it_was_written() {
     let file = file();
     let opened = read(&file).unwrap();
     assert_eq!((&opened.head, opened.build.as_str()), (&head(), BUILD));
-    let wanted = [
-        RunFilePart::Segments(segment(ENDED)),
-        RunFilePart::ClientEvents(vec![CLIENT_EVENT]),
-    ];
+    let wanted = [RunFilePart::Segments(segment(ENDED)), RunFilePart::ClientEvents(vec![CLIENT_EVENT])];
     assert_eq!(parts(&file), wanted);
 }
 
@@ -162,13 +155,7 @@ fn files_of_earlier_formats_are_read() {
         let file = of(&[&before]);
         assert!(read(&file).is_err(), "it lacks a field of this version");
         let packed = packed(&file).unwrap().bytes;
-        let file = [
-            &MAGIC[..],
-            &[version, 0],
-            &crc32fast::hash(packed).to_le_bytes(),
-            packed,
-        ]
-        .concat();
+        let file = [&MAGIC[..], &[version, 0], &crc32fast::hash(packed).to_le_bytes(), packed].concat();
         assert_eq!(read(&file).unwrap().head, head());
     }
 }
@@ -182,10 +169,7 @@ fn contradictory_contents_are_refused() {
     };
     let good = head(&|_| ());
     let part = |part: RunFilePart| postcard::to_vec(&part).unwrap();
-    let stranger = NodeSegment {
-        node: NodeId(4),
-        ..segment(ENDED)
-    };
+    let stranger = NodeSegment { node: NodeId(4), ..segment(ENDED) };
     let branch = |branched_from| SavedBranch {
         name: String::new(),
         branched_from: RunId(branched_from),
@@ -195,53 +179,35 @@ fn contradictory_contents_are_refused() {
         end: Instant(0),
         notes: Vec::new(),
     };
-    let frame = |from, to| InFlightFrame {
-        from: NodeId(from),
-        to: NodeId(to),
-        bytes: Vec::new(),
-    };
+    let frame = |from, to| InFlightFrame { from: NodeId(from), to: NodeId(to), bytes: Vec::new() };
     for (bytes, why) in [
         (of(&[&head(&|head| head.members = 0)]), "nodes"),
         (of(&[&head(&|head| head.members = 100)]), "nodes"),
         (of(&[&head(&|head| head.shown = RunId(1))]), "branch"),
         (of(&[&head(&|head| head.compared = Some(RunId(1)))]), "branch"),
         (of(&[&head(&|head| head.branches = vec![branch(1)])]), "branch"),
-        (
-            of(&[&head(&|head| head.frames = vec![vec![frame(1, 100)]])]),
-            "no member",
-        ),
+        (of(&[&head(&|head| head.frames = vec![vec![frame(1, 100)]])]), "no member"),
         (of(&[&head(&|head| head.frames = vec![vec![frame(0, 1)]])]), "no member"),
         (
             of(&[&head(&|head| {
-                let equal = Timing {
-                    election_max: Timing::default().election_min,
-                    ..Timing::default()
-                };
+                let equal = Timing { election_max: Timing::default().election_min, ..Timing::default() };
                 let acts = vec![(Instant(0), UserAction::SetTiming(equal))];
                 head.branches = vec![SavedBranch { acts, ..branch(0) }];
             })]),
             "every election timeout is 150 ms",
         ),
-        (
-            of(&[&head(&|head| head.branches = (0..32).map(|_| branch(0)).collect())]),
-            "too large",
-        ),
+        (of(&[&head(&|head| head.branches = (0..32).map(|_| branch(0)).collect())]), "too large"),
         (
             of(&[&head(&|head| {
-                let change = raft_core::Change {
-                    goals: Vec::new(),
-                    addresses: vec![(NodeId(1), vec![0; CHANGE_BYTES_MAX])],
-                };
+                let change =
+                    raft_core::Change { goals: Vec::new(), addresses: vec![(NodeId(1), vec![0; CHANGE_BYTES_MAX])] };
                 let acts = vec![(Instant(0), UserAction::Admin(AdminRequest::ChangeMembers(change)))];
                 head.branches = vec![SavedBranch { acts, ..branch(0) }];
             })]),
             "too large",
         ),
         (of(&[&good, &part(RunFilePart::Segments(stranger))]), "no member"),
-        (
-            of(&[&good, &part(RunFilePart::Scenario(vec![1]))]),
-            "not a run of FTQueue",
-        ),
+        (of(&[&good, &part(RunFilePart::Scenario(vec![1]))]), "not a run of FTQueue"),
         (of(&[&good, b"\x09"]), "cannot be read"),
         (of(&[&[&good[..], b"\x00"].concat()]), "longer than its content"),
         (with_head(&[9, 0]), "end is missing"),

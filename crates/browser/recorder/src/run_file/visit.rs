@@ -52,10 +52,7 @@ mod tests {
 
     #[test]
     fn incomplete_and_damaged_files_are_ignored() {
-        let roots = vec![KeptRoot {
-            branched_from: Some((0, RunId(1), Instant(7))),
-            file: vec![1, 2, 3],
-        }];
+        let roots = vec![KeptRoot { branched_from: Some((0, RunId(1), Instant(7))), file: vec![1, 2, 3] }];
         let file = write(9, &roots);
         assert_eq!(read(&file), Some((9, roots)));
         for end in 0..file.len() {

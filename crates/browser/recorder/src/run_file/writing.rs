@@ -51,9 +51,7 @@ async fn put_parts(
     share: f64,
 ) -> Result<(), RunFileError> {
     let mut unanswered = saved.unanswered;
-    unanswered
-        .requests
-        .drain(..unanswered.requests.len().saturating_sub(ACTS_MAX));
+    unanswered.requests.drain(..unanswered.requests.len().saturating_sub(ACTS_MAX));
     if unanswered != Unanswered::default() {
         frames.put(&RunFilePart::Unanswered(unanswered))?;
     }

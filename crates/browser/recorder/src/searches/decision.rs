@@ -102,21 +102,13 @@ impl Decision {
         let instants = run.event_index.busy_instants(from, outcome.at);
         let decision = Decision {
             run: Rc::clone(&run.identity),
-            curve: Curve::new(
-                from,
-                outcome.at,
-                instants.chain(setup.plan.actions().iter().map(|(at, _)| *at)),
-            ),
+            curve: Curve::new(from, outcome.at, instants.chain(setup.plan.actions().iter().map(|(at, _)| *at))),
             simulated_us: 0,
             from,
             limit,
             starts: BTreeMap::new(),
             named: Default::default(),
-            drawn: Likelihood {
-                title: outcome.title(),
-                estimates: Vec::new(),
-                steepest: None,
-            },
+            drawn: Likelihood { title: outcome.title(), estimates: Vec::new(), steepest: None },
             outcome,
         };
         let (at, end) = (decision.outcome.at, recording.end_of(run));

@@ -139,10 +139,7 @@ impl Search {
             let finds = self.best.take().into_iter().chain([find]);
             self.best = finds.min_by_key(|(found, changes)| (found.faults, *changes));
         }
-        FutureReport {
-            tried: 1,
-            outcome: None,
-        }
+        FutureReport { tried: 1, outcome: None }
     }
 
     /// Returns the reduced future and the number of its changes, if it reaches the goal.
@@ -184,11 +181,7 @@ impl Search {
             let uses_queue = |it: &Planned| matches!(it.change, Change::Call(..)) && !it.change.creates_queue();
             let creation = plan.iter().position(|it| it.change.creates_queue());
             let kept = creation.filter(|_| plan.iter().any(uses_queue));
-            match (0..plan.len())
-                .rev()
-                .filter(|position| Some(*position) != kept)
-                .find_map(without)
-            {
+            match (0..plan.len()).rev().filter(|position| Some(*position) != kept).find_map(without) {
                 Some(shorter) => trial = shorter,
                 None => return trial,
             }

@@ -54,43 +54,24 @@ fn future_start(recording: &Recording, goal: &str) -> Result<FutureStart, String
         }
     }
     let state = codec::encode(&Start {
-        fork: Fork {
-            run: run.id,
-            hash: cluster.hash(),
-            from: run.continuation(at),
-        },
+        fork: Fork { run: run.id, hash: cluster.hash(), from: run.continuation(at) },
         first_action: run.first_action(at),
         members: tape.members_at(at),
         segments,
-        answered: if goal.needs_earlier_writes {
-            answered_writes(recording, run, at)
-        } else {
-            Vec::new()
-        },
+        answered: if goal.needs_earlier_writes { answered_writes(recording, run, at) } else { Vec::new() },
         commit: run.checked_run.last_commit(at),
-        violation: recording
-            .verdict()
-            .violation
-            .and_then(|first| (first.at <= at).then(|| first.to_string())),
+        violation: recording.verdict().violation.and_then(|first| (first.at <= at).then(|| first.to_string())),
     });
     if state.len() > STATE_BYTES_MAX {
         return Err("The logs and queues are too large for a search. Choose an earlier instant.".to_owned());
     }
-    Ok(FutureStart {
-        name: shown.name.clone(),
-        at,
-        state,
-    })
+    Ok(FutureStart { name: shown.name.clone(), at, state })
 }
 
 /// Returns the latest writes that had succeeded by an instant.
 fn answered_writes(recording: &Recording, run: &Run, at: Instant) -> Vec<(Operation, ftqueue::Answer)> {
     let latest_first = recording.lineage(run, at).flat_map(|(run, until)| {
-        let continued = run
-            .branch
-            .iter()
-            .flat_map(|branch| &branch.in_progress)
-            .flat_map(|work| &work.calls);
+        let continued = run.branch.iter().flat_map(|branch| &branch.in_progress).flat_map(|work| &work.calls);
         let mut open: BTreeMap<_, _> = continued.map(|call| (call.client, call.operation.clone())).collect();
         let mut answered = Vec::new();
         for (_, client, event) in run.client_events().filter(|(at, ..)| *at <= until) {
@@ -124,12 +105,7 @@ pub(crate) fn open_future(recording: &mut Recording, recipe: &[u8]) {
 fn branch_of_future(recording: &mut Recording, recipe: &Recipe) -> Result<RunId, String> {
     const GONE: &str =
         "The instant from which this future continues has changed or is no longer available. Search again.";
-    let Recipe {
-        fork,
-        seed,
-        actions,
-        goal: (at, hash),
-    } = recipe;
+    let Recipe { fork, seed, actions, goal: (at, hash) } = recipe;
     let is_same = |run: &&Run| {
         let branch = run.branch.as_ref().filter(|_| run.left() == fork.from.at);
         branch.is_some_and(|it| it.seed == *seed && it.acts == *actions)

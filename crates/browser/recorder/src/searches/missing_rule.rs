@@ -33,16 +33,14 @@ impl Searches {
         let Some(at) = run.ablated_violation().filter(is_open) else {
             return false;
         };
-        let mut search = search
-            .filter(|search| search.of == (run.id, at))
-            .unwrap_or_else(|| Search {
-                of: (run.id, at),
-                schedule: schedule_of(recording, run, run.end()),
-                trials: run.rules_off(at).into_iter().rev().map(Some).chain([None]).collect(),
-                task: None,
-                repeated: None,
-                preventing: Vec::new(),
-            });
+        let mut search = search.filter(|search| search.of == (run.id, at)).unwrap_or_else(|| Search {
+            of: (run.id, at),
+            schedule: schedule_of(recording, run, run.end()),
+            trials: run.rules_off(at).into_iter().rev().map(Some).chain([None]).collect(),
+            task: None,
+            repeated: None,
+            preventing: Vec::new(),
+        });
         if continue_trial(recording, &mut search).is_some() {
             self.missing_rule = Some(search);
         } else if let Some(run) = recording.runs.get_mut(&recording.view.run) {

@@ -69,9 +69,7 @@ pub(super) fn schedule_of<'a>(recording: &'a Recording, run: &'a Run, mut until:
         let parent = run.branched_from.and_then(|(parent, _)| recording.runs.get(&parent));
         let (Some(branch), Some(parent)) = (&run.branch, parent.filter(|parent| parent.first() <= from)) else {
             // The live run never ends, and what matters is its violation.
-            let violated = run
-                .ablated_violation()
-                .filter(|at| legs.is_empty() && *at > run.first());
+            let violated = run.ablated_violation().filter(|at| legs.is_empty() && *at > run.first());
             let leg = recorded_leg(run, violated.map_or(until, |at| until.min(at + AFTERMATH)));
             let frames = run.checked_run.tape.frames_in_flight(leg.from);
             let in_progress = Some(run.in_progress(leg.from));
@@ -90,10 +88,7 @@ pub(super) fn schedule_of<'a>(recording: &'a Recording, run: &'a Run, mut until:
                 .collect(),
         });
         if parent.rules_off(from).is_empty() && parent.edits_at(from).is_empty() {
-            break (
-                Start::Run(parent.id, branch.frames.clone(), branch.in_progress.clone()),
-                true,
-            );
+            break (Start::Run(parent.id, branch.frames.clone(), branch.in_progress.clone()), true);
         }
         (run, until) = (parent, from);
     };
@@ -112,8 +107,7 @@ pub(super) fn repeat(
     let restore = |rules: Rules| restored.iter().fold(rules, |rules, rule| rules.with(*rule, true));
     let Schedule { start, mut legs, .. } = schedule.clone();
     let edits = |act: &UserAction| matches!(act, UserAction::Simulate(SimulatedFault::Edit(_)));
-    legs.iter_mut()
-        .for_each(|leg| leg.acts.retain(|(_, act, _)| !edits(act)));
+    legs.iter_mut().for_each(|leg| leg.acts.retain(|(_, act, _)| !edits(act)));
     for (_, act, _) in legs.iter_mut().flat_map(|leg| &mut leg.acts) {
         if let UserAction::SetRules(rules) = act {
             *rules = restore(*rules);
@@ -138,13 +132,9 @@ pub(super) fn repeat(
                 .filter(|parent| parent.first() <= leg.from && parent.edits_at(leg.from).is_empty())?;
             let rules = recording.rules_at(parent, &parent.checked_run.tape.cluster_at(leg.from));
             if restore(rules) != rules {
-                leg.acts
-                    .insert(0, (leg.from, UserAction::SetRules(restore(rules)), None));
+                leg.acts.insert(0, (leg.from, UserAction::SetRules(restore(rules)), None));
             }
-            (
-                None,
-                Some(Run::branch(parent, RunId(0), leg.from, frames, in_progress, leg.seed)),
-            )
+            (None, Some(Run::branch(parent, RunId(0), leg.from, frames, in_progress, leg.seed)))
         }
     };
     Some(async move |yielder: Rc<Yielder>| {
@@ -203,17 +193,8 @@ fn recorded_leg(run: &Run, until: Instant) -> Leg {
     });
     let acts: Vec<(Instant, UserAction)> = calls.collect();
     // The page marks a change of the rules a moment before it reaches the nodes.
-    let marked = run
-        .fault_events()
-        .filter(|(_, key, _)| key == trace::rules::FAULT)
-        .map(|(at, ..)| at.0);
-    let ablated = tape
-        .ablations
-        .until(until)
-        .into_iter()
-        .map(|(_, at)| at.0)
-        .chain(marked)
-        .min();
+    let marked = run.fault_events().filter(|(_, key, _)| key == trace::rules::FAULT).map(|(at, ..)| at.0);
+    let ablated = tape.ablations.until(until).into_iter().map(|(_, at)| at.0).chain(marked).min();
     let bounds = [
         Instant(ablated.unwrap_or(0).saturating_sub(1)),
         Instant(until.0.saturating_sub(RECORDED_US_MAX)),
@@ -270,9 +251,9 @@ fn with_recorded_actions(
     // Each node has recorded the same change.
     let (mut rules, mut timing, mut request) = (None, None, None);
     acts.retain(|(at, act)| match act {
-        UserAction::Admin(new) => request
-            .replace((*at, new.clone()))
-            .is_none_or(|(sent, last)| last != *new || at.since(sent) > RETRY_WITHIN),
+        UserAction::Admin(new) => {
+            request.replace((*at, new.clone())).is_none_or(|(sent, last)| last != *new || at.since(sent) > RETRY_WITHIN)
+        }
         UserAction::SetRules(new) => rules.replace(*new) != Some(*new),
         UserAction::SetTiming(new) => timing.replace(*new) != Some(*new),
         _ => true,
@@ -283,9 +264,7 @@ fn with_recorded_actions(
 fn settings_of(origin: Origin) -> Option<(Rules, Options)> {
     match origin {
         Origin::Disk { config, .. } => Some((config.raft.rules, config.options)),
-        Origin::State(state) => Node::load(&state)
-            .ok()
-            .map(|node| (node.rules(), node.options().clone())),
+        Origin::State(state) => Node::load(&state).ok().map(|node| (node.rules(), node.options().clone())),
     }
 }
 
@@ -297,15 +276,8 @@ fn changes_of(mut options: Vec<(Instant, Options)>) -> Vec<(Instant, UserAction)
         if features.replace(new.features) != Some(new.features) {
             acts.push((at, UserAction::SetFeatures(new.features)));
         }
-        let listed: BTreeSet<NodeId> = before
-            .priorities
-            .iter()
-            .chain(&new.priorities)
-            .map(|(id, _)| *id)
-            .collect();
-        let changed = listed
-            .into_iter()
-            .filter(|id| before.priority(*id) != new.priority(*id));
+        let listed: BTreeSet<NodeId> = before.priorities.iter().chain(&new.priorities).map(|(id, _)| *id).collect();
+        let changed = listed.into_iter().filter(|id| before.priority(*id) != new.priority(*id));
         acts.extend(changed.map(|id| (at, UserAction::SetPriority(id, new.priority(id)))));
         before = new;
     }
@@ -316,24 +288,13 @@ fn changes_of(mut options: Vec<(Instant, Options)>) -> Vec<(Instant, UserAction)
 fn action_of(node: NodeId, step: Step) -> Option<(Instant, UserAction)> {
     let Step::Take(at, input) = step else { return None };
     let act = match input {
-        NodeInput::SetLink { peer, settings } => UserAction::SetLink {
-            from: node,
-            to: peer,
-            settings,
-        },
-        NodeInput::AlterMessage { message, action } => UserAction::AlterMessage {
-            to: node,
-            message,
-            action,
-        },
+        NodeInput::SetLink { peer, settings } => UserAction::SetLink { from: node, to: peer, settings },
+        NodeInput::AlterMessage { message, action } => UserAction::AlterMessage { to: node, message, action },
         NodeInput::SetTiming(timing) => UserAction::SetTiming(timing),
         NodeInput::SetRules(rules) => UserAction::SetRules(rules),
         NodeInput::SetPaused(paused) => UserAction::SetPaused(node, paused),
         NodeInput::FireTimer => UserAction::FireTimer(node),
-        NodeInput::Request {
-            body: Request::Admin(request),
-            ..
-        } => UserAction::Admin(*request),
+        NodeInput::Request { body: Request::Admin(request), .. } => UserAction::Admin(*request),
         NodeInput::Tick
         | NodeInput::SetOptions(_)
         | NodeInput::KeepQueueLimit(_)

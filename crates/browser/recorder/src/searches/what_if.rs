@@ -41,12 +41,7 @@ impl<'a> WhatIfs<'a> {
         let run = run
             .filter(|run| run.checked_run.has_started() && recording.first_known(run) <= passage.from)
             .ok_or(GONE)?;
-        Ok(WhatIfs {
-            recording,
-            run,
-            passage,
-            twin_from: None,
-        })
+        Ok(WhatIfs { recording, run, passage, twin_from: None })
     }
 
     /// Runs the changes of one kind until one ends differently.
@@ -96,10 +91,7 @@ impl<'a> WhatIfs<'a> {
     pub(crate) fn linked(&self, change: Change) -> Option<&'a Run> {
         self.recording.runs.values().find(|run| {
             let is_it = run.linked.as_ref().is_some_and(|it| it.change == Some(change)) && !run.is_acted_on;
-            is_it
-                && run
-                    .branched_from
-                    .is_some_and(|(parent, at)| self.recording.run_at(self.run, at).id == parent)
+            is_it && run.branched_from.is_some_and(|(parent, at)| self.recording.run_at(self.run, at).id == parent)
         })
     }
 
@@ -142,15 +134,9 @@ impl<'a> WhatIfs<'a> {
         let (mut later, mut real_end) = (self.story(&sequel).0, still(&sequel, end));
         later.retain(|told| told.at > self.passage.until);
         real.extend(track(&sequel, &later));
-        real_end.label = real_end
-            .label
-            .or((!later.is_empty()).then(|| "Its end is simulated, without any later action".to_owned()));
-        Pair {
-            tracks: [real, other],
-            ends: [real_end, still(branch, end)],
-            ending: self.ending(branch),
-            stop: None,
-        }
+        real_end.label =
+            real_end.label.or((!later.is_empty()).then(|| "Its end is simulated, without any later action".to_owned()));
+        Pair { tracks: [real, other], ends: [real_end, still(branch, end)], ending: self.ending(branch), stop: None }
     }
 
     /// Returns sentences of a run, each with the instant that shows it.
@@ -164,18 +150,12 @@ impl<'a> WhatIfs<'a> {
 
     /// Returns the instant that shows a sentence best. A candidate sends its requests only after its flush.
     fn best_instant(&self, run: &Run, told: &Sentence, next: Option<&Sentence>) -> Instant {
-        let asks = matches!(
-            told.claim,
-            Claim::Stands { .. } | Claim::Competes { .. } | Claim::TimesOut { term: Some(_), .. }
-        );
+        let asks =
+            matches!(told.claim, Claim::Stands { .. } | Claim::Competes { .. } | Claim::TimesOut { term: Some(_), .. });
         let Some(next) = next.filter(|next| asks && next.at > told.at) else {
             return told.at;
         };
-        let mut sent = self
-            .recording
-            .run_at(run, next.at)
-            .event_index
-            .sent_within(told.at, next.at);
+        let mut sent = self.recording.run_at(run, next.at).event_index.sent_within(told.at, next.at);
         let request = sent.find(|it| {
             Some(it.id.from) == told.claim.actor() && matches!(it.summary, MessageSummary::RequestVote { .. })
         });
@@ -229,30 +209,16 @@ impl<'a> WhatIfs<'a> {
 
     /// Returns the sentences of a what-if, and the instant at which they end. They go on after a violation, because its harm comes later.
     fn story(&self, branch: &Run) -> (Vec<Sentence>, Instant) {
-        let violated = branch
-            .first_violation()
-            .map(|it| it.at)
-            .filter(|at| *at > branch.left());
+        let violated = branch.first_violation().map(|it| it.at).filter(|at| *at > branch.left());
         let (mut episodes, _) = self.narrate(branch, branch.end()).finish(branch.end(), None);
         if branch.has_calls_in_moves() {
             story::abridged::abridge(&mut episodes);
         }
-        let ended = episodes
-            .iter()
-            .filter_map(|episode| episode.ended)
-            .max()
-            .unwrap_or(self.passage.until);
+        let ended = episodes.iter().filter_map(|episode| episode.ended).max().unwrap_or(self.passage.until);
         let settled = ended.max(self.passage.until) + Duration(self.timing().election_max.0 / SETTLING_PARTS);
-        let shared = self
-            .passage
-            .sentences
-            .iter()
-            .filter(|told| told.at < self.fork(branch))
-            .cloned();
-        let own = episodes
-            .into_iter()
-            .flat_map(|episode| episode.sentences)
-            .filter(|told| told.at >= self.fork(branch));
+        let shared = self.passage.sentences.iter().filter(|told| told.at < self.fork(branch)).cloned();
+        let own =
+            episodes.into_iter().flat_map(|episode| episode.sentences).filter(|told| told.at >= self.fork(branch));
         let violation = violated.zip(violation_of(branch)).map(|(at, claim)| Sentence {
             at,
             term: self.recording.still(branch, at).cluster().term(),
@@ -282,10 +248,7 @@ impl<'a> WhatIfs<'a> {
 
     fn ending(&self, branch: &Run) -> Ending {
         let end = self.story(branch).1;
-        Ending {
-            real: self.outcome(&self.sequel(end), end),
-            other: self.outcome(branch, end),
-        }
+        Ending { real: self.outcome(&self.sequel(end), end), other: self.outcome(branch, end) }
     }
 
     fn outcome(&self, run: &Run, at: Instant) -> Outcome {

@@ -26,10 +26,8 @@ fn carry_out(recording: &mut Recording, request: EpisodeRequest) -> Result<Vec<u
             codec::encode(&with_branch(&WhatIfs::of(recording, &passage)?, change, link)??)
         }
         EpisodeRequest::Stills(run, instants) => {
-            let run = recording
-                .runs
-                .get(&run)
-                .filter(|run| instants.iter().all(|at| *at >= recording.first_known(run)));
+            let run =
+                recording.runs.get(&run).filter(|run| instants.iter().all(|at| *at >= recording.first_known(run)));
             let run = run.ok_or("This episode is older than the recorded part of the run.")?;
             codec::encode(&Vec::from_iter(instants.into_iter().map(|at| recording.still(run, at))))
         }
@@ -71,14 +69,5 @@ fn linked(recording: &Recording) -> Option<(Passage, Change)> {
     let episodes = recording.shown_story().episodes;
 
     let sentences = episodes.iter().flat_map(|episode| episode.sentences.clone()).collect();
-    Some((
-        Passage {
-            run: run.id,
-            from: own.from,
-            until: own.until,
-            sentences,
-            recall: own.recall.clone(),
-        },
-        change,
-    ))
+    Some((Passage { run: run.id, from: own.from, until: own.until, sentences, recall: own.recall.clone() }, change))
 }

@@ -64,16 +64,9 @@ fn add_start(recording: &mut Recording, given: GivenLogs, first: Option<usize>) 
     let running = (1..).zip(&given.nodes).filter(|(_, node)| !node.is_down);
     let mut actions: Vec<_> = running.map(|(id, _)| UserAction::Start(NodeId(id))).collect();
     let setup = Setup::of(given);
-    actions.extend(
-        first
-            .and_then(|row| setup.members().get(row).copied())
-            .map(UserAction::FireTimer),
-    );
+    actions.extend(first.and_then(|row| setup.members().get(row).copied()).map(UserAction::FireTimer));
 
-    let (start, id) = (
-        empty_start(&setup, RunId(recording.next_run)),
-        RunId(recording.next_run + 1),
-    );
+    let (start, id) = (empty_start(&setup, RunId(recording.next_run)), RunId(recording.next_run + 1));
     // Each further try has other timeouts.
     let (at, seed) = (Instant(0), id.0.into());
     let mut run = Run::branch(&start, id, at, Vec::new(), Some(InProgress::default()), seed);

@@ -57,12 +57,7 @@ pub(super) fn follow(recording: &Recording, topic: &Topic, at: Instant) -> Resul
         Topic::NextIndex(_, follower) => Some(follower),
         _ => None,
     };
-    if let Some(unknown) = topic
-        .node()
-        .into_iter()
-        .chain(follower)
-        .find(|id| !members.contains(id))
-    {
+    if let Some(unknown) = topic.node().into_iter().chain(follower).find(|id| !members.contains(id)) {
         let (id, count) = (unknown.0, members.len());
         return Err(format!("there is no node {id}; nodes are numbered from 1 to {count}"));
     }
@@ -107,11 +102,7 @@ pub(super) fn follow_sentence(recording: &Recording, sentence: &Sentence) -> Opt
 
 impl<'a> Chain<'a> {
     fn new(recording: &'a Recording) -> Chain<'a> {
-        Chain {
-            recording,
-            reasons: Reasons::default(),
-            clusters: RefCell::default(),
-        }
+        Chain { recording, reasons: Reasons::default(), clusters: RefCell::default() }
     }
 
     fn past(&self, node: NodeId) -> Past<'a> {
@@ -171,9 +162,7 @@ impl<'a> Chain<'a> {
             Since::Step(step) => return Some(*step),
             Since::Start(at) => {
                 self.add(at, Claim::Started(id));
-                self.alteration(at, |made, it| {
-                    made == at && matches!(it, Alteration::CutLog(of, _) if of == id)
-                });
+                self.alteration(at, |made, it| made == at && matches!(it, Alteration::CutLog(of, _) if of == id));
             }
             Since::Unrecorded(at) => self.add(at, Claim::NotRecorded(id)),
         }
@@ -207,23 +196,13 @@ impl<'a> Chain<'a> {
 
     fn add(&mut self, at: Instant, claim: Claim) {
         let (term, message) = (None, None);
-        self.add_link(Link {
-            at,
-            claim,
-            term,
-            message,
-        });
+        self.add_link(Link { at, claim, term, message });
     }
 
     /// Adds a claim about a step, and returns its message again.
     fn add_step(&mut self, step: &Step, message: Option<Message>, claim: Claim) -> Option<Message> {
         let (at, term) = (step.at(), Some(step.node.view().term));
-        self.add_link(Link {
-            at,
-            claim,
-            term,
-            message,
-        });
+        self.add_link(Link { at, claim, term, message });
         message
     }
 
@@ -243,23 +222,14 @@ impl<'a> Chain<'a> {
                 Some(why) => self.add(at, Claim::Checkers(why)),
                 None => self.add(at, Claim::Held(verdict.committed, verdict.judged)),
             }
-            verdict
-                .calls_unjudged
-                .into_iter()
-                .for_each(|why| self.add(at, Claim::Checkers(why)));
-            verdict
-                .wrong_step
-                .into_iter()
-                .for_each(|(at, text)| self.add(at, Claim::Checkers(text)));
+            verdict.calls_unjudged.into_iter().for_each(|why| self.add(at, Claim::Checkers(why)));
+            verdict.wrong_step.into_iter().for_each(|(at, text)| self.add(at, Claim::Checkers(text)));
             return self.latest_alterations(at);
         };
         for text in [Some(text), verdict.lost_write, verdict.cause].into_iter().flatten() {
             self.add(violated, Claim::Checkers(text));
         }
-        verdict
-            .wrong_step
-            .into_iter()
-            .for_each(|(at, text)| self.add(at, Claim::Checkers(text)));
+        verdict.wrong_step.into_iter().for_each(|(at, text)| self.add(at, Claim::Checkers(text)));
         for (at, harm) in harms {
             let page_protocol::Harm::TwoLeaders { term, first, second } = harm else {
                 self.add(at, Claim::Checkers(harm.to_string()));

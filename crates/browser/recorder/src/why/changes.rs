@@ -38,9 +38,7 @@ pub(super) fn around(recording: &Recording, topic: &Topic, at: Instant) -> Chang
                     at = before(started);
                 }
                 Since::Start(started) => {
-                    return value_at(before(started))
-                        .filter(|_| started > Instant(0))
-                        .map(|_| started);
+                    return value_at(before(started)).filter(|_| started > Instant(0)).map(|_| started);
                 }
                 since @ Since::Step(_) => return Some(since.at()),
                 Since::Unrecorded(_) => break,
@@ -65,10 +63,9 @@ fn value(topic: &Topic, node: &Node) -> (u64, u64) {
         Topic::Vote(_) => view.voted_for.map_or((0, 0), |NodeId(id)| (view.term.0, id.into())),
         Topic::Timer(_) => (view.deadline.0, 0),
         Topic::CommitIndex(_) => (view.commit_index.0, 0),
-        Topic::Entry(_, index) | Topic::Overwritten(_, index) | Topic::CaughtUp(_, index) => (
-            view.entry(index).map_or(0, |entry| entry.term.0),
-            (index <= view.snapshot_index()).into(),
-        ),
+        Topic::Entry(_, index) | Topic::Overwritten(_, index) | Topic::CaughtUp(_, index) => {
+            (view.entry(index).map_or(0, |entry| entry.term.0), (index <= view.snapshot_index()).into())
+        }
         Topic::Committed(_, index) => ((view.commit_index >= index).into(), 0),
         Topic::NextIndex(_, follower) => {
             let progress = view.progress.iter().find(|progress| progress.id == follower);

@@ -83,13 +83,7 @@ impl Step {
             return None;
         };
         let arriving = self.arriving.iter().find(|arriving| arriving.message == *message)?;
-        Some(Message {
-            to: self.node.view().id,
-            flight: Arriving {
-                arrives: self.at(),
-                ..*arriving
-            },
-        })
+        Some(Message { to: self.node.view().id, flight: Arriving { arrives: self.at(), ..*arriving } })
     }
 }
 
@@ -102,9 +96,7 @@ impl<'a> Past<'a> {
             let stretches = run.checked_run.tape.stretches(node);
             stretches.filter(move |it| it.at() <= until).map(move |it| (it, until))
         });
-        Past {
-            stretches: stretches.collect(),
-        }
+        Past { stretches: stretches.collect() }
     }
 
     /// Returns the node at an instant, if it ran.
@@ -225,11 +217,7 @@ impl<'a> Past<'a> {
             let (mut steps, mut found) = (0, None);
             while replay.advance(until) {
                 steps += 1;
-                found = if replay.events().any(is_wanted) {
-                    Some(steps)
-                } else {
-                    found
-                };
+                found = if replay.events().any(is_wanted) { Some(steps) } else { found };
             }
             Some((position, found?))
         })
@@ -244,10 +232,7 @@ impl<'a> Past<'a> {
             };
             while replay.advance(until) {
                 let at = replay.node().now();
-                replay
-                    .events()
-                    .filter(|_| at >= from)
-                    .for_each(|event| visit(at, event));
+                replay.events().filter(|_| at >= from).for_each(|event| visit(at, event));
             }
         }
     }
@@ -296,12 +281,7 @@ impl<'a> Past<'a> {
         let is_by_hand = matches!(replay.next_step(), Some(Input::Take(_, NodeInput::FireTimer)));
         replay.advance(until);
         let events = replay.events().cloned().collect();
-        Some(Step {
-            node: replay.into_node(),
-            events,
-            is_by_hand,
-            arriving,
-        })
+        Some(Step { node: replay.into_node(), events, is_by_hand, arriving })
     }
 }
 

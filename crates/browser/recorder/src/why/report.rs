@@ -201,27 +201,18 @@ fn further(topic: &Topic, node: Option<&Node>) -> Vec<FurtherQuestion> {
                 offer("Timer", Topic::Timer(id));
                 offer("Commit index", Topic::CommitIndex(id));
                 for follower in view.progress.iter().take(FOLLOWERS_OFFERED_MAX) {
-                    offer(
-                        &format!("nextIndex for {}", follower.id),
-                        Topic::NextIndex(id, follower.id),
-                    );
+                    offer(&format!("nextIndex for {}", follower.id), Topic::NextIndex(id, follower.id));
                 }
             }
         }
-        (Topic::Detour(call), _) => offer(
-            "How long did it take?",
-            Topic::Call(WhichCall::Last, Some(call.clone())),
-        ),
+        (Topic::Detour(call), _) => offer("How long did it take?", Topic::Call(WhichCall::Last, Some(call.clone()))),
         (_, None) => offer("Slowest call", Topic::Call(WhichCall::Slowest, None)),
     }
     let others = all.into_iter().filter(|(_, other)| match *topic {
         Topic::State(id) => *other != Topic::Role(id),
         _ => other != topic,
     });
-    let question = |(label, topic): (String, Topic)| FurtherQuestion {
-        label,
-        question: topic.to_string(),
-    };
+    let question = |(label, topic): (String, Topic)| FurtherQuestion { label, question: topic.to_string() };
     others.map(question).collect()
 }
 

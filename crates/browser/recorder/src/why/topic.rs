@@ -166,12 +166,7 @@ impl FromStr for Topic {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Topic, String> {
-        let unknown = || {
-            format!(
-                "This is no question that has an answer. Ask one of these: {}.",
-                EXAMPLES.join("; ")
-            )
-        };
+        let unknown = || format!("This is no question that has an answer. Ask one of these: {}.", EXAMPLES.join("; "));
         let (question, operation) = text.split_once(':').unwrap_or((text, ""));
         if question.len() > BYTES_MAX {
             return Err(unknown());

@@ -26,17 +26,10 @@ impl Display for Link {
         let summary = self.message.map(|message| message.flight.summary);
         match (&self.claim, summary) {
             (Claim::Learned(node, index, leader), Some(MessageSummary::Heartbeat { .. })) => {
-                write!(
-                    f,
-                    "A heartbeat of {leader} told {node} that entry {index} is committed."
-                )
+                write!(f, "A heartbeat of {leader} told {node} that entry {index} is committed.")
             }
             (Claim::TimerRestarted(node, leader, timeout), Some(MessageSummary::Heartbeat { .. })) => {
-                write!(
-                    f,
-                    "A heartbeat of {leader} restarted the timer of {node}, with {} ms.",
-                    timer_ms(*timeout)
-                )
+                write!(f, "A heartbeat of {leader} restarted the timer of {node}, with {} ms.", timer_ms(*timeout))
             }
             (Claim::Stood(node, term), Some(MessageSummary::TimeoutNow { .. })) => {
                 write!(f, "The leader asked {node} to take over, so it started {term}.")
@@ -57,17 +50,11 @@ impl Display for Claim {
             Claim::Fault(text) => write!(f, "This fault was in effect: {text}"),
             Claim::Altered(alteration) => write!(f, "A person altered the run: {alteration}"),
             Claim::TimedOut(node, timeout) => {
-                write!(
-                    f,
-                    "{node} heard no leader, and its election timer of {} ms ran out.",
-                    timer_ms(*timeout)
-                )
+                write!(f, "{node} heard no leader, and its election timer of {} ms ran out.", timer_ms(*timeout))
             }
-            Claim::RanOut(node, timeout) => write!(
-                f,
-                "The election timer of {node} ran out after {} ms.",
-                timer_ms(*timeout)
-            ),
+            Claim::RanOut(node, timeout) => {
+                write!(f, "The election timer of {node} ran out after {} ms.", timer_ms(*timeout))
+            }
             Claim::TimerFired(node) => write!(f, "The election timer of {node} was ended by hand."),
             Claim::Called(operation) => write!(f, "A client called “{}”.", name(operation)),
             Claim::WasAsked(node, request) => write!(f, "{node} got this request: {request}"),
@@ -96,19 +83,12 @@ impl Display for Claim {
             ),
             Claim::Follows(node, leader, term) => write!(f, "A message of {leader} showed {node} who leads {term}."),
             Claim::AdoptedTerm(node, from, term) => {
-                write!(
-                    f,
-                    "A message of {from} had the newer {term}, so {node} entered it as a follower."
-                )
+                write!(f, "A message of {from} had the newer {term}, so {node} entered it as a follower.")
             }
             Claim::BecameFollower(node, reason) => write!(f, "{node} became a follower: {reason}"),
             Claim::HasNoVote(node, term) => write!(f, "{node} has given no candidate its vote in {term}."),
             Claim::TimerRestarted(node, leader, timeout) => {
-                write!(
-                    f,
-                    "A message of {leader} restarted the timer of {node}, with {} ms.",
-                    timer_ms(*timeout)
-                )
+                write!(f, "A message of {leader} restarted the timer of {node}, with {} ms.", timer_ms(*timeout))
             }
             Claim::TimerSet(node, timeout) => write!(f, "{node} set its election timer to {} ms.", timer_ms(*timeout)),
             Claim::HeartbeatTimer(node) => {
@@ -142,10 +122,7 @@ impl Display for Claim {
                 name(&Operation::Write(write.clone()))
             ),
             Claim::Overwrote(node, index, None) => {
-                write!(
-                    f,
-                    "{node} overwrote entry {index}, because the leader has other entries there."
-                )
+                write!(f, "{node} overwrote entry {index}, because the leader has other entries there.")
             }
             Claim::HasAllCommits(node, index) => {
                 write!(f, "{node} has every committed entry. The last one is entry {index}.")
@@ -157,22 +134,18 @@ impl Display for Claim {
                 f,
                 "In Raft, {leader} can win {term} only if it has every entry that an earlier term has committed."
             ),
-            Claim::Inherited(leader, index) => write!(
-                f,
-                "{leader} had entry {index} before it was elected, and a leader keeps its whole log."
-            ),
-            Claim::Missed(leader, index, other) => write!(
-                f,
-                "{other} stored it in entry {index}, but {leader} was elected without that entry."
-            ),
-            Claim::Repeats(node, first, second) => write!(
-                f,
-                "On {node}, entries {first} and {second} have the same request number of the same client."
-            ),
-            Claim::ShowedGap(node, last) => write!(
-                f,
-                "{node} answered that its log ends with entry {last}. So the leader found the gap."
-            ),
+            Claim::Inherited(leader, index) => {
+                write!(f, "{leader} had entry {index} before it was elected, and a leader keeps its whole log.")
+            }
+            Claim::Missed(leader, index, other) => {
+                write!(f, "{other} stored it in entry {index}, but {leader} was elected without that entry.")
+            }
+            Claim::Repeats(node, first, second) => {
+                write!(f, "On {node}, entries {first} and {second} have the same request number of the same client.")
+            }
+            Claim::ShowedGap(node, last) => {
+                write!(f, "{node} answered that its log ends with entry {last}. So the leader found the gap.")
+            }
             Claim::InSnapshot(node, index) => write!(f, "{node} has entry {index} only as a part of its snapshot."),
             Claim::InstalledSnapshot(node, index, leader) => {
                 write!(f, "{leader} sent {node} a snapshot of all entries up to {index}.")
@@ -194,10 +167,7 @@ impl Display for Claim {
                 write!(f, "{node} knew before its crash that entry {index} is committed.")
             }
             Claim::KnowsNoCommit(node) => {
-                write!(
-                    f,
-                    "{node} has learned of no commit since it started: Raft does not store the commit index."
-                )
+                write!(f, "{node} has learned of no commit since it started: Raft does not store the commit index.")
             }
             Claim::Pushed(node, index, item) => {
                 write!(f, "{item} joined the queue of {node} when it applied entry {index}.")
@@ -205,10 +175,7 @@ impl Display for Claim {
             Claim::Popped(node, index, item) => write!(f, "{node} applied entry {index}, a pop that took {item}."),
             Claim::ItemInSnapshot(node, item) => write!(f, "{node} has item {item} from an entry in its snapshot."),
             Claim::NextBegan(leader, follower, next) => {
-                write!(
-                    f,
-                    "{leader} does not know what {follower} has, so it tries entry {next} first."
-                )
+                write!(f, "{leader} does not know what {follower} has, so it tries entry {next} first.")
             }
             Claim::NextAfterSending(leader, follower, next) => {
                 write!(
@@ -220,47 +187,28 @@ impl Display for Claim {
                 write!(f, "{follower} told {leader} that it has all entries before {next}.")
             }
             Claim::NextAfterRefusal(leader, follower, next) => {
-                write!(
-                    f,
-                    "{follower} refused an append, so {leader} went back to entry {next}."
-                )
+                write!(f, "{follower} refused an append, so {leader} went back to entry {next}.")
             }
             Claim::HasNoNext(node, other) => {
-                write!(
-                    f,
-                    "{node} does not lead {other}, and only a leader has a nextIndex for its followers."
-                )
+                write!(f, "{node} does not lead {other}, and only a leader has a nextIndex for its followers.")
             }
 
             Claim::IsDown(node) => write!(f, "{node} does not run."),
             Claim::HasNoQueues(node) => {
-                write!(
-                    f,
-                    "{node} has crashed. It builds its queues from its log when it starts."
-                )
+                write!(f, "{node} has crashed. It builds its queues from its log when it starts.")
             }
             Claim::IsNoVoter(node, NonVoter::Learner) => {
                 write!(f, "{node} is a learner, so it neither stands nor counts.")
             }
             Claim::IsNoVoter(node, NonVoter::Rejoining) => {
-                write!(
-                    f,
-                    "{node} may have lost its disk, so it neither stands nor counts until it has caught up."
-                )
+                write!(f, "{node} may have lost its disk, so it neither stands nor counts until it has caught up.")
             }
             Claim::IsNoVoter(node, NonVoter::Outside) => write!(f, "{node} is not a member."),
             Claim::HasLeader(node, leader) => {
-                write!(
-                    f,
-                    "{node} follows {leader}, and starts no election until its timer runs out."
-                )
+                write!(f, "{node} follows {leader}, and starts no election until its timer runs out.")
             }
             Claim::WaitsForTimer(node, left) => {
-                write!(
-                    f,
-                    "{node} starts an election only when its timer runs out, in {} ms.",
-                    timer_ms(*left)
-                )
+                write!(f, "{node} starts an election only when its timer runs out, in {} ms.", timer_ms(*left))
             }
             Claim::LacksVotes(node, Role::PreCandidate, Tally { count, needed, all }) => {
                 write!(f, "{node} has {count} of {all} pre-votes, and needs {needed}.")
@@ -274,16 +222,10 @@ impl Display for Claim {
             Claim::LacksData => f.write_str(&Headline::LacksData.detail()),
             Claim::OutOfReach(leader, lack) => f.write_str(&Headline::OutOfReach(*leader, *lack).detail()),
             Claim::Replaced(node, leader, term) => {
-                write!(
-                    f,
-                    "{node} still believes that it leads, but {leader} has replaced it in {term}."
-                )
+                write!(f, "{node} still believes that it leads, but {leader} has replaced it in {term}.")
             }
             Claim::Outdated(node, other, term) => {
-                write!(
-                    f,
-                    "{node} still believes that it leads, but {other} is already in {term}."
-                )
+                write!(f, "{node} still believes that it leads, but {other} is already in {term}.")
             }
             Claim::IsCut(from, to) => write!(f, "The link from {from} to {to} is cut."),
             Claim::OnItsWay(from, to) => write!(f, "A message from {from} to {to} is still on its way."),
@@ -291,22 +233,13 @@ impl Display for Claim {
             Claim::Writes(node, index) => write!(f, "{node} is still writing entry {index} to its disk."),
             Claim::LacksEntry(node, index, leader) => write!(f, "{node} has not got entry {index} from {leader} yet."),
             Claim::LogEnds(node, last) => {
-                write!(
-                    f,
-                    "The log of {node} ends at index {last}, and no leader has the entry that you ask about."
-                )
+                write!(f, "The log of {node} ends at index {last}, and no leader has the entry that you ask about.")
             }
             Claim::HasOtherEntry(node, index, leader) => {
-                write!(
-                    f,
-                    "The leader, {leader}, does not have the entry {index} of {node}, so it cannot commit it."
-                )
+                write!(f, "The leader, {leader}, does not have the entry {index} of {node}, so it cannot commit it.")
             }
             Claim::LacksCopies(leader, index, Tally { count, needed, all }) => {
-                write!(
-                    f,
-                    "{leader} counts entry {index} on {count} of {all} nodes, and needs {needed}."
-                )
+                write!(f, "{leader} counts entry {index} on {count} of {all} nodes, and needs {needed}.")
             }
             Claim::OfEarlierTerm(leader, index, term) => write!(
                 f,
@@ -321,61 +254,35 @@ impl Display for Claim {
                 "{leader} counts enough copies of entry {index}, but the edited line “may_commit” has not agreed."
             ),
             Claim::NotTold(node, index, leader) => {
-                write!(
-                    f,
-                    "{leader} has committed entry {index}, but {node} has not heard that yet."
-                )
+                write!(f, "{leader} has committed entry {index}, but {node} has not heard that yet.")
             }
             Claim::NotApplied(node, index, item) => {
                 write!(f, "Entry {index} pushes {item}, and {node} has not applied it yet.")
             }
             Claim::PushRefused(node, index, item) => {
-                write!(
-                    f,
-                    "{node} applied entry {index}, but its queues refused the push of {item}."
-                )
+                write!(f, "{node} applied entry {index}, but its queues refused the push of {item}.")
             }
-            Claim::NoPush(node, item) => write!(
-                f,
-                "Neither the log of {node} nor that of a leader has a push of {item}."
-            ),
+            Claim::NoPush(node, item) => {
+                write!(f, "Neither the log of {node} nor that of a leader has a push of {item}.")
+            }
 
             Claim::Took(operation, took, longest) => {
-                write!(
-                    f,
-                    "“{}” took {}. The longest part: {longest}.",
-                    name(operation),
-                    milliseconds(*took)
-                )
+                write!(f, "“{}” took {}. The longest part: {longest}.", name(operation), milliseconds(*took))
             }
-            Claim::Waits(operation, took) => write!(
-                f,
-                "“{}” has had no answer for {}.",
-                name(operation),
-                milliseconds(*took)
-            ),
+            Claim::Waits(operation, took) => {
+                write!(f, "“{}” has had no answer for {}.", name(operation), milliseconds(*took))
+            }
             Claim::GaveUp(operation, took) => {
-                write!(
-                    f,
-                    "The client gave up “{}” after {}.",
-                    name(operation),
-                    milliseconds(*took)
-                )
+                write!(f, "The client gave up “{}” after {}.", name(operation), milliseconds(*took))
             }
             Claim::Received(node) => write!(f, "{node} got a request of the client, and did not answer it."),
             Claim::Replied(node, reply) => write_reply(f, *node, *reply),
             Claim::ConfirmsRead(leader) => {
-                write!(
-                    f,
-                    "In Raft, {leader} answers only when a majority confirms that it still leads."
-                )
+                write!(f, "In Raft, {leader} answers only when a majority confirms that it still leads.")
             }
             Claim::ReachedNobody => f.write_str("No running node has got the request yet."),
             Claim::Held(entries, calls) => {
-                write!(
-                    f,
-                    "The checkers have found no violation. Committed entries: {entries}. Judged calls: {calls}."
-                )
+                write!(f, "The checkers have found no violation. Committed entries: {entries}. Judged calls: {calls}.")
             }
             Claim::Checkers(text) => f.write_str(text),
         }

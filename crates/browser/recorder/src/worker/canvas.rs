@@ -52,14 +52,7 @@ impl Sheet {
         context.clear_rect(0.0, 0.0, width, height);
         context.set_font(FONT);
         context.set_global_alpha(1.0);
-        Some(Canvas {
-            context,
-            clipped: false,
-            fill: String::new(),
-            stroke: String::new(),
-            alpha: 1.0,
-            dashed: false,
-        })
+        Some(Canvas { context, clipped: false, fill: String::new(), stroke: String::new(), alpha: 1.0, dashed: false })
     }
 }
 

@@ -129,9 +129,7 @@ pub(crate) async fn begin(
         drop(lock);
         return begun.map(|()| cluster);
     }
-    Err(format!(
-        "there are already {BESIDE_MAX} such clusters, the maximum. Delete one first"
-    ))
+    Err(format!("there are already {BESIDE_MAX} such clusters, the maximum. Delete one first"))
 }
 
 /// Writes the files of a new cluster.
@@ -273,15 +271,10 @@ async fn write(directory: &str, name: &str, parts: &[(u64, &[u8])], truncate: bo
         .await
         .map_err(|error| refused("create", &error))?;
     let file: FileSystemFileHandle = file.unchecked_into();
-    let handle = JsFuture::from(file.create_sync_access_handle())
-        .await
-        .map_err(|error| refused("open", &error))?;
+    let handle = JsFuture::from(file.create_sync_access_handle()).await.map_err(|error| refused("open", &error))?;
     let handle = Handle(handle.unchecked_into());
     if truncate {
-        handle
-            .0
-            .truncate_with_u32(0)
-            .map_err(|error| refused("empty", &error))?;
+        handle.0.truncate_with_u32(0).map_err(|error| refused("empty", &error))?;
         handle.0.flush().map_err(|error| refused("flush", &error))?;
     }
     for (at, bytes) in parts {
@@ -304,11 +297,9 @@ impl Handle {
             let rest = &bytes[written..];
             let count = self.0.write_with_u8_array_and_options(rest, &options)?;
             if !(count >= 1.0 && count <= rest.len() as f64) {
-                return Err(format!(
-                    "it reported {count} of {} bytes as written; its storage may be full",
-                    rest.len()
-                )
-                .into());
+                return Err(
+                    format!("it reported {count} of {} bytes as written; its storage may be full", rest.len()).into()
+                );
             }
             written += count as usize;
         }
@@ -337,13 +328,8 @@ async fn read(directory: &str, name: &str) -> Result<Option<Vec<u8>>, Failure> {
         Err(error) if is_missing(&error) => return Ok(None),
         Err(error) => return Err(refused(&error)),
     };
-    let file: File = JsFuture::from(handle.get_file())
-        .await
-        .map_err(|error| refused(&error))?
-        .unchecked_into();
-    let bytes = JsFuture::from(file.array_buffer())
-        .await
-        .map_err(|error| refused(&error))?;
+    let file: File = JsFuture::from(handle.get_file()).await.map_err(|error| refused(&error))?.unchecked_into();
+    let bytes = JsFuture::from(file.array_buffer()).await.map_err(|error| refused(&error))?;
     Ok(Some(Uint8Array::new(&bytes).to_vec()))
 }
 
@@ -452,6 +438,5 @@ fn is_missing(error: &JsValue) -> bool {
 /// Returns the message of a thrown value.
 fn message(error: &JsValue) -> String {
     let text = get(error, "message").as_string();
-    text.or_else(|| error.as_string())
-        .unwrap_or_else(|| format!("{error:?}"))
+    text.or_else(|| error.as_string()).unwrap_or_else(|| format!("{error:?}"))
 }

@@ -79,13 +79,7 @@ impl Host {
 
     async fn carry_out(self: &Rc<Self>, command: FileCommand) {
         match command {
-            FileCommand::Prepare {
-                home,
-                record,
-                epoch,
-                founders,
-                logs,
-            } => {
+            FileCommand::Prepare { home, record, epoch, founders, logs } => {
                 let outcome = cluster_files::prepare(&home, record, epoch, &founders, logs).await;
                 self.with(|recorder| recorder.recording.prepared(outcome));
             }
@@ -93,12 +87,7 @@ impl Host {
                 let outcome = cluster_files::commit(&home, from, to).await;
                 self.with(|recorder| recorder.committed(outcome));
             }
-            FileCommand::Begin {
-                title,
-                record,
-                founders,
-                logs,
-            } => {
+            FileCommand::Begin { title, record, founders, logs } => {
                 let outcome = cluster_files::begin(&self.site(), &title, record, founders, logs).await;
                 self.with(|recorder| recorder.recording.begun(outcome));
             }

@@ -41,11 +41,7 @@ fn carry_out(kind: &str, build: &str, state: &[u8], job: &[u8]) -> Result<Option
 
 #[cfg(feature = "split")]
 #[wasm_split_helpers::wasm_split(recorder_tools, fallible)]
-#[allow(
-    improper_ctypes_definitions,
-    improper_ctypes,
-    reason = "both sides are of one compiler"
-)]
+#[allow(improper_ctypes_definitions, improper_ctypes, reason = "both sides are of one compiler")]
 fn link() -> Result<Entries, wasm_split_helpers::SplitLoaderError> {
     Ok((toolbox::new, carry_out))
 }

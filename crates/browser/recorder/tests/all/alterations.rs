@@ -50,25 +50,15 @@ fn a_wrong_next_index_is_repaired_whether_it_is_too_low_or_too_high() {
     for index in (1..=LAST.0 + 1).map(LogIndex) {
         let mut page = after_a_push(true);
         let (leader, follower) = (NodeId(1), NodeId(3));
-        let set = Alteration::NextIndex {
-            leader,
-            follower,
-            index,
-        };
+        let set = Alteration::NextIndex { leader, follower, index };
         let shown = page.act(alter(set));
         assert_eq!(status(&shown, 1).progress[1].next_index, index);
         if index < LogIndex(3) {
-            assert_eq!(
-                claims(&page, "nextIndex of node 1 for node 3", shown.at),
-                [Claim::Altered(set)]
-            );
+            assert_eq!(claims(&page, "nextIndex of node 1 for node 3", shown.at), [Claim::Altered(set)]);
         }
         let end = page.act(Start(follower)).end;
         let shown = page.look(end.0);
-        assert_eq!(
-            (status(&shown, 3).last_index, status(&shown, 3).commit_index),
-            (LAST, LAST)
-        );
+        assert_eq!((status(&shown, 3).last_index, status(&shown, 3).commit_index), (LAST, LAST));
         assert_no_wrong_step(&mut page);
     }
 }
@@ -100,20 +90,14 @@ fn a_cut_log_loses_a_committed_entry_and_the_page_goes_to_the_violation() {
     let violation = verdict(&mut page).violation.expect("a violation");
     assert_eq!(violation.guarantee, trace::Guarantee::LeaderCompleteness, "{violation}");
     let at = violation.at;
-    assert_eq!(
-        test_kit::page::shown(&page.frame_at(5_000.0)).map(|shown| shown.at),
-        Some(at)
-    );
+    assert_eq!(test_kit::page::shown(&page.frame_at(5_000.0)).map(|shown| shown.at), Some(at));
 }
 
 #[test]
 fn a_node_that_is_down_stays_down_with_its_cut_log() {
     let mut page = after_a_push(true);
     let shown = page.act(alter(Alteration::CutLog(NodeId(3), LogIndex(1))));
-    assert_eq!(
-        (shown.nodes[2].runs, status(&shown, 3).last_index),
-        (false, LogIndex(1))
-    );
+    assert_eq!((shown.nodes[2].runs, status(&shown, 3).last_index), (false, LogIndex(1)));
     page.look(shown.end.0);
     let end = page.act(Start(NodeId(3))).end;
     assert_eq!(status(&page.look(end.0), 3).commit_index, LAST);
@@ -123,9 +107,7 @@ fn a_node_that_is_down_stays_down_with_its_cut_log() {
 /// Returns the first instant of the shown branch at which Node 1 does not lead.
 fn end_of_first_leader(page: &mut Page) -> Shown {
     let mut instants = (AT..AT + 500_000).step_by(250).map(|us| page.look(us));
-    instants
-        .find(|shown| status(shown, 1).role != Role::Leader)
-        .expect("it steps down")
+    instants.find(|shown| status(shown, 1).role != Role::Leader).expect("it steps down")
 }
 
 #[test]
@@ -143,10 +125,7 @@ fn a_removed_leader_steps_down_before_the_commit_also_in_a_later_branch() {
     assert!(status(&early, 1).commit_index < status(&early, 1).configuration_index);
     assert_eq!(
         claims(&page, "role of node 1", early.at),
-        [
-            Claim::BecameFollower(NodeId(1), FollowReason::RemovedEarly),
-            Claim::Altered(Alteration::EarlyStepDown)
-        ]
+        [Claim::BecameFollower(NodeId(1), FollowReason::RemovedEarly), Claim::Altered(Alteration::EarlyStepDown)]
     );
     let last = page.look(end.0);
     assert!([2, 3].iter().any(|id| status(&last, *id).role == Role::Leader));
@@ -161,25 +140,14 @@ fn a_leader_that_stepped_down_early_can_win_and_step_down_again() {
     page.act(make([1], Standing::Outside));
     let early = end_of_first_leader(&mut page);
     for to in [2, 3] {
-        let cut = netem::LinkSettings {
-            cut: true,
-            ..netem::LinkSettings::PERFECT
-        };
-        page.act(SetLink {
-            from: NodeId(1),
-            to: NodeId(to),
-            settings: cut,
-        });
+        let cut = netem::LinkSettings { cut: true, ..netem::LinkSettings::PERFECT };
+        page.act(SetLink { from: NodeId(1), to: NodeId(to), settings: cut });
         page.act(Crash(NodeId(to)));
     }
     page.look(early.at.0 + 100_000);
     for to in [2, 3].map(NodeId) {
         page.act(Start(to));
-        page.act(SetLink {
-            from: NodeId(1),
-            to,
-            settings: netem::LinkSettings::PERFECT,
-        });
+        page.act(SetLink { from: NodeId(1), to, settings: netem::LinkSettings::PERFECT });
     }
     let at = page.act(FireTimer(NodeId(1))).at;
     let later = page.look(at.0 + 100_000);
@@ -193,22 +161,15 @@ fn a_leader_that_stepped_down_early_can_win_and_step_down_again() {
 #[test]
 fn neither_a_next_index_nor_an_early_step_down_violates_a_guarantee() {
     for seed in 0..40 {
-        let options = ScenarioOptions {
-            seconds: Some(4),
-            rate: Some(30),
-            every_fault: true,
-            ..ScenarioOptions::default()
-        };
+        let options =
+            ScenarioOptions { seconds: Some(4), rate: Some(30), every_fault: true, ..ScenarioOptions::default() };
         let scenario = Scenario::drawn(seed, options);
         let mut world = World::new(&scenario).unwrap();
         world.act(&alter(Alteration::EarlyStepDown)).unwrap();
         for round in 1..200 {
             let mut turn = || {
                 world.run_until(Instant(round * 20_000), |_| false)?;
-                let leaders = world
-                    .nodes()
-                    .map(|node| node.view())
-                    .filter(|view| !view.progress.is_empty());
+                let leaders = world.nodes().map(|node| node.view()).filter(|view| !view.progress.is_empty());
                 let sets: Vec<Alteration> = leaders
                     .map(|view| Alteration::NextIndex {
                         leader: view.id,
@@ -266,20 +227,13 @@ fn a_further_branch_remembers_what_was_committed_and_what_was_violated() {
 fn a_search_does_not_call_the_loss_of_a_forgotten_commit_impossible() {
     let mut page = with_all_logs_cut();
     page.look(AT + 20_000);
-    let question = FutureQuestion {
-        goal: "a guarantee is violated".to_owned(),
-        faults: 1,
-        seconds: 1,
-        kinds: Vec::new(),
-    };
+    let question =
+        FutureQuestion { goal: "a guarantee is violated".to_owned(), faults: 1, seconds: 1, kinds: Vec::new() };
     let state = start(&mut page, &question.goal).unwrap().state;
     let found = recorder::possibility(&state, &question, 100_000, drop);
     assert_matches!(found, Possibility::Undecided(why) if why.contains("last commit"));
     let (outcome, _) = search(&mut page, &question.goal, &[], 1);
-    assert!(
-        matches!(&outcome, FutureOutcome::Found(found) if found.faults == 0),
-        "{outcome:?}"
-    );
+    assert!(matches!(&outcome, FutureOutcome::Found(found) if found.faults == 0), "{outcome:?}");
 }
 
 #[test]
@@ -289,10 +243,7 @@ fn answers_about_a_lost_push_lead_to_the_cut_and_going_live_leaves_the_own_clust
     let cut = Claim::Altered(Alteration::CutLog(NodeId(1), LAST.prev()));
     assert_eq!(claims(&page, "item 42 on node 1", end)[0], Claim::NoPush(NodeId(1), 42));
     assert!(claims(&page, "verdict", end).contains(&cut));
-    assert_eq!(
-        claims(&page, "role of node 1", Instant(AT)),
-        [Claim::Started(NodeId(1)), cut]
-    );
+    assert_eq!(claims(&page, "role of node 1", Instant(AT)), [Claim::Started(NodeId(1)), cut]);
     let asked = format!("{:?}", page.wants(Request::Ask(ConfirmableAction::GoLive)));
     assert!(asked.contains("Your own cluster stays as it is"), "{asked}");
 }
@@ -301,17 +252,10 @@ fn answers_about_a_lost_push_lead_to_the_cut_and_going_live_leaves_the_own_clust
 fn a_repaired_next_index_is_explained_by_the_answer_of_the_follower() {
     let mut page = after_a_push(false);
     let (leader, follower, index) = (NodeId(1), NodeId(2), LogIndex(2));
-    let set = Alteration::NextIndex {
-        leader,
-        follower,
-        index,
-    };
+    let set = Alteration::NextIndex { leader, follower, index };
     page.act(alter(set));
     assert_eq!(
         claims(&page, "nextIndex of node 1 for node 2", Instant(AT + 300_000)),
-        [
-            Claim::NextAfterAnswer(leader, follower, LAST.next()),
-            Claim::Altered(set)
-        ]
+        [Claim::NextAfterAnswer(leader, follower, LAST.next()), Claim::Altered(set)]
     );
 }

@@ -28,14 +28,7 @@ fn holds(script: &str) -> bool {
 
 #[test]
 fn the_tasks_take_45_minutes() {
-    let minutes = |number| {
-        task(number)
-            .split(['(', ')'])
-            .nth(1)
-            .unwrap()
-            .trim_end_matches(" minutes")
-            .parse::<u32>()
-    };
+    let minutes = |number| task(number).split(['(', ')']).nth(1).unwrap().trim_end_matches(" minutes").parse::<u32>();
     assert_eq!((1..=5).map(minutes).sum::<Result<u32, _>>(), Ok(45));
 }
 
@@ -56,23 +49,18 @@ fn these_nodes_can_be_elected_and_these_entries_are_safe() {
     let report = given_logs::report(&given_logs::parse(typed(2)[0]).unwrap());
     assert_eq!(report.can_occur, Some(true));
     let winners = (1..).zip(&report.candidates).filter(|(_, it)| it.can_win);
-    assert_eq!(
-        Vec::from_iter(winners.map(|(id, _)| format!("S{id}"))).join(", "),
-        answer(2)
-    );
+    assert_eq!(Vec::from_iter(winners.map(|(id, _)| format!("S{id}"))).join(", "), answer(2));
     let safe = report.fates[0].iter().filter(|fate| **fate == Fate::Safe);
     assert_eq!(safe.count().to_string(), answer(3));
 }
 
 #[test]
 fn the_edits_get_these_verdicts() {
-    let verdicts = typed(4)
-        .into_iter()
-        .map(|text| match edits::judge(&edits::parse(text).unwrap(), |_| true) {
-            Some(Verdict::Unsafe(_)) => "Unsafe",
-            Some(Verdict::Stuck(..)) => "Stuck",
-            _ => "Nothing found",
-        });
+    let verdicts = typed(4).into_iter().map(|text| match edits::judge(&edits::parse(text).unwrap(), |_| true) {
+        Some(Verdict::Unsafe(_)) => "Unsafe",
+        Some(Verdict::Stuck(..)) => "Stuck",
+        _ => "Nothing found",
+    });
     assert_eq!(Vec::from_iter(verdicts).join(", "), answer(4));
 }
 
@@ -82,8 +70,6 @@ fn these_moves_win_the_dare() {
     assert!(task(5).contains(&format!("*{}*", dare.about.title)));
     // This plays the solution, and fails unless it harms the client.
     check(&dare, dare.setup.seed).unwrap();
-    let moves = DARE
-        .lines()
-        .filter_map(|line| line.strip_prefix("  do: ")?.split(' ').next());
+    let moves = DARE.lines().filter_map(|line| line.strip_prefix("  do: ")?.split(' ').next());
     assert_eq!(Vec::from_iter(moves).join(", "), answer(5).to_lowercase());
 }

@@ -35,18 +35,13 @@ fn calm(rules: Rules) -> (Page, NodeId, Vec<NodeId>) {
 fn leader_of(shown: &Shown) -> Option<NodeId> {
     let running = shown.nodes.iter().filter(|node| node.runs);
     let mut statuses = running.filter_map(|node| Some((node.id, node.status.as_ref()?)));
-    statuses
-        .find(|(_, status)| status.role == Role::Leader)
-        .map(|(id, _)| id)
+    statuses.find(|(_, status)| status.role == Role::Leader).map(|(id, _)| id)
 }
 
 /// Returns how the report names the timeout that a node has at an instant.
 fn draw_of(page: &mut Page, id: NodeId, at: Instant) -> String {
     let status = page.look(at.0).nodes[usize::from(id.0) - 1].status.clone().unwrap();
-    format!(
-        "{id} draws an election timeout of {} ms",
-        (status.timeout.0 + 500) / 1_000
-    )
+    format!("{id} draws an election timeout of {} ms", (status.timeout.0 + 500) / 1_000)
 }
 
 fn ask(page: &mut Page, request: DecisionRequest) -> Result<Vec<u8>, String> {
@@ -83,10 +78,7 @@ fn next(page: &mut Page, result: Option<Vec<u8>>) -> DecisionStep {
 fn reports(page: &mut Page, words: &str, seconds: u8, enough: u32) -> Vec<DecisionReport> {
     let outcome = outcome(page, words);
     let futures = begin(page, &outcome, seconds).unwrap();
-    let (mut batches, mut reports) = (
-        Vec::from_iter([0, 1].map(|_| next(page, None).batch.unwrap())),
-        Vec::new(),
-    );
+    let (mut batches, mut reports) = (Vec::from_iter([0, 1].map(|_| next(page, None).batch.unwrap())), Vec::new());
     while !batches.is_empty() && reports.len() as u32 * 25 < enough {
         let step = next(page, Some(futures.run(&batches.remove(0))));
         batches.extend(step.batch);
@@ -129,10 +121,7 @@ fn draw_until(page: &mut Page, words: &str) {
 
 fn set_links(page: &mut Page, one: NodeId, others: &[NodeId], cut: bool) {
     for (from, to) in others.iter().flat_map(|other| [(one, *other), (*other, one)]) {
-        let settings = LinkSettings {
-            cut,
-            ..LinkSettings::default()
-        };
+        let settings = LinkSettings { cut, ..LinkSettings::default() };
         page.act(UserAction::SetLink { from, to, settings });
     }
 }
@@ -176,10 +165,7 @@ fn the_shortest_of_four_timeouts_decides_an_election_and_the_curve_sharpens() {
 fn the_request_that_passes_a_lossy_link_decides_an_election() {
     let (mut page, leader, followers) = calm(Rules::default());
     let (from, to) = (followers[0], followers[1]);
-    let settings = LinkSettings {
-        loss: 0.8,
-        ..LinkSettings::default()
-    };
+    let settings = LinkSettings { loss: 0.8, ..LinkSettings::default() };
     page.act(UserAction::SetTiming(Timing {
         election_min: Duration::from_millis(60_000),
         election_max: Duration::from_millis(90_000),
@@ -199,12 +185,7 @@ fn the_request_that_passes_a_lossy_link_decides_an_election() {
     let rise = decisive(&report, 0.2);
     assert!(rise.to.since(Instant(fired.unwrap())) < Duration::from_millis(2) && rise.to.0 >= fired.unwrap());
     let request = format!("{from} → {to}");
-    assert!(
-        report
-            .events
-            .iter()
-            .any(|(title, detail)| title.starts_with(&request) && detail.contains("arrives"))
-    );
+    assert!(report.events.iter().any(|(title, detail)| title.starts_with(&request) && detail.contains("arrives")));
 }
 
 #[test]
@@ -279,13 +260,8 @@ fn the_last_timeouts_before_a_crash_decide_in_the_live_run_and_in_a_simulation()
         let shown = page.look(2_030_000);
         let followers = shown.nodes.iter().filter(|node| node.runs);
         let timers = followers.map(|node| (node.id, node.status.clone().unwrap()));
-        let drawn: Vec<_> = timers
-            .map(|(id, it)| (id, Instant(it.deadline.0 - it.timeout.0)))
-            .collect();
-        let (id, _) = drawn
-            .iter()
-            .find(|(_, at)| *at == rise.to)
-            .unwrap_or_else(|| panic!("{drawn:?}"));
+        let drawn: Vec<_> = timers.map(|(id, it)| (id, Instant(it.deadline.0 - it.timeout.0))).collect();
+        let (id, _) = drawn.iter().find(|(_, at)| *at == rise.to).unwrap_or_else(|| panic!("{drawn:?}"));
         assert_eq!(report.events[0].0, draw_of(&mut page, *id, rise.to));
     }
 }
@@ -305,21 +281,13 @@ fn in_a_simulation_a_violation_is_decided_with_the_election_that_causes_it() {
 #[test]
 fn a_reduced_failure_needs_no_luck() {
     let mut page = Page::new(3, 0);
-    page.open(
-        "failure.ftq",
-        include_bytes!("../../../../../tests/kept/failure.ftq").to_vec(),
-    );
+    page.open("failure.ftq", include_bytes!("../../../../../tests/kept/failure.ftq").to_vec());
     assert_eq!(answer(&mut page, "breaks").headline, "Already decided at 0.000 s");
 }
 
 #[test]
 fn a_copy_of_a_world_continues_alike_until_its_seed_changes() {
-    let options = ScenarioOptions {
-        seconds: Some(6),
-        rate: Some(20),
-        every_fault: true,
-        ..ScenarioOptions::default()
-    };
+    let options = ScenarioOptions { seconds: Some(6), rate: Some(20), every_fault: true, ..ScenarioOptions::default() };
     for seed in 0..8 {
         let scenario = Scenario::drawn(seed, options);
         let mut world = World::new(&scenario).unwrap();
@@ -343,21 +311,12 @@ fn a_question_that_cannot_be_answered_is_refused_with_the_reason() {
     let election = outcome(&mut page, "term 2");
     begin(&mut page, &election, 2).unwrap();
     page.wants(Request::Delete(run));
-    assert!(
-        ask(&mut page, DecisionRequest::Next(None))
-            .unwrap_err()
-            .contains("has changed")
-    );
+    assert!(ask(&mut page, DecisionRequest::Next(None)).unwrap_err().contains("has changed"));
     assert!(begin(&mut page, &election, 2).err().unwrap().contains("has changed"));
 
     let question = Question::RunLogs("1 2\n1 2\n1".to_owned(), LogsRun::History);
     page.receive(ToRecorder::Ask { number: 0, question });
     page.frame();
     let election = outcome(&mut page, "term 2");
-    assert!(
-        begin(&mut page, &election, 2)
-            .err()
-            .unwrap()
-            .contains("prescribes every step")
-    );
+    assert!(begin(&mut page, &election, 2).err().unwrap().contains("prescribes every step"));
 }

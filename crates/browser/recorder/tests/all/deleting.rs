@@ -29,10 +29,7 @@ fn undo_restores_a_run_with_its_branches_and_the_view() {
     page.wants(Request::Show(RunId(1)));
     let gone = panel_after(&mut page, Request::Delete(RunId(1)));
     assert!(!gone.contains("Branch 1") && !gone.contains("Branch 2"), "{gone}");
-    assert!(
-        gone.contains("Deleted: the branch from 4.000 s, and 1 branch of it."),
-        "{gone}"
-    );
+    assert!(gone.contains("Deleted: the branch from 4.000 s, and 1 branch of it."), "{gone}");
     let back = panel_after(&mut page, Request::Undelete);
     assert!(back.contains("Branch 1") && back.contains("Branch 2"), "{back}");
     assert!(back.contains("Deleted(None)"), "{back}");
@@ -51,10 +48,7 @@ fn each_of_two_deletions_is_undone() {
     assert!(first.contains("Deleted: the branch from 5.000 s."), "{first}");
     let again = shown(&page.wants(Request::Undelete)).unwrap();
     assert_eq!((again.run, again.at, again.hash), (there.run, there.at, there.hash));
-    assert!(
-        page.panel_text().contains("Deleted(None)"),
-        "nothing more is to be undone"
-    );
+    assert!(page.panel_text().contains("Deleted(None)"), "nothing more is to be undone");
     // A permanent deletion cannot be undone.
     page.wants(Request::Delete(RunId(2)));
     assert!(panel_after(&mut page, Request::ForgetDeleted).contains("Deleted(None)"));
@@ -64,9 +58,7 @@ fn each_of_two_deletions_is_undone() {
 /// Returns what the page says when a person undoes the latest deletion while there are too many runs.
 fn refusal(page: &mut Page) -> Option<String> {
     let said = page.wants(Request::Undelete);
-    let refusal = notices(&said)
-        .into_iter()
-        .find(|text| text.contains("the maximum is 32"));
+    let refusal = notices(&said).into_iter().find(|text| text.contains("the maximum is 32"));
     refusal.map(str::to_owned)
 }
 

@@ -27,10 +27,7 @@ const STATES: u32 = 200_000;
 
 /// Returns a page that shows a calm cluster without extensions, in its first term.
 fn calm(nodes: u8, rules: Rules) -> Page {
-    let setup = Setup {
-        nodes,
-        ..Setup::default()
-    };
+    let setup = Setup { nodes, ..Setup::default() };
     let mut page = calm_with(setup, rules);
     page.act(UserAction::SetFeatures(Features::NONE));
     page.look(1_600_000);
@@ -38,12 +35,7 @@ fn calm(nodes: u8, rules: Rules) -> Page {
 }
 
 pub(crate) fn decide(page: &mut Page, goal: &str, kinds: &[FutureFault], states_max: u32) -> Possibility {
-    let question = FutureQuestion {
-        goal: goal.to_owned(),
-        faults: 3,
-        seconds: 2,
-        kinds: kinds.to_vec(),
-    };
+    let question = FutureQuestion { goal: goal.to_owned(), faults: 3, seconds: 2, kinds: kinds.to_vec() };
     possibility(&start(page, goal).unwrap().state, &question, states_max, |_| ())
 }
 
@@ -103,19 +95,11 @@ fn a_question_that_was_not_searched_to_its_end_is_undecided() {
         (calm(5, all), VIOLATED, STATES, "at most three nodes"),
         (calm(3, all), "an answered push is lost", STATES, "cannot judge"),
         (calm(3, all), "node 2 leads for 500 ms", STATES, "cannot judge"),
-        (
-            calm(3, Rules::without(Rule::CommitBeforeRead)),
-            VIOLATED,
-            STATES,
-            "rule for reads",
-        ),
+        (calm(3, Rules::without(Rule::CommitBeforeRead)), VIOLATED, STATES, "rule for reads"),
         (paused, VIOLATED, STATES, "paused"),
     ] {
         let decided = decide(&mut page, goal, NO_CRASH, states_max);
-        assert!(
-            matches!(&decided, Possibility::Undecided(why) if why.contains(reason)),
-            "{decided:?}"
-        );
+        assert!(matches!(&decided, Possibility::Undecided(why) if why.contains(reason)), "{decided:?}");
     }
 }
 

@@ -15,10 +15,7 @@ use trace::{ClientEvent, UserAction};
 fn seen() -> Page {
     let mut page = Page::after(6);
     let create = Operation::Write(Write::CreateQueue { label: Label(7) });
-    let push = Operation::Write(Write::Push {
-        qid: QueueId(1),
-        item: i64::MIN,
-    });
+    let push = Operation::Write(Write::Push { qid: QueueId(1), item: i64::MIN });
     let top = Operation::Read(Read::Top { qid: QueueId(1) });
     let asked = [
         (1_000_000, 0, ClientEvent::Invoked(create)),
@@ -56,17 +53,11 @@ fn the_live_run_and_a_branch_of_it_are_read_with_both_ends_of_every_message() {
     // Messages in flight at that instant were sent in the live run and arrive in the branch.
     page.look(4_000_000);
     page.act(UserAction::Crash(NodeId(1)));
-    page.act(UserAction::Submit(Operation::Write(Write::CreateQueue {
-        label: Label(8),
-    })));
+    page.act(UserAction::Submit(Operation::Write(Write::CreateQueue { label: Label(8) })));
     page.act(UserAction::Start(NodeId(1)));
     let branch = is_read(&mut page);
     assert!(branch.invoked > live.invoked, "{branch:?}");
     let text = page.make_text(ExportKind::JsonLines);
     let began = text.lines().filter(|line| line.contains("\"kind\":\"started\""));
-    assert_eq!(
-        began.count(),
-        3 + 1,
-        "a node that continues in a branch does not start there"
-    );
+    assert_eq!(began.count(), 3 + 1, "a node that continues in a branch does not start there");
 }

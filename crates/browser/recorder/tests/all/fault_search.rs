@@ -50,18 +50,8 @@ pub(crate) fn start(page: &mut Page, goal: &str) -> Result<FutureStart, String> 
 
 /// Returns the outcome for the first of so many Workers, and the number of futures that it tried.
 pub(crate) fn search(page: &mut Page, goal: &str, kinds: &[FutureFault], workers: u32) -> (FutureOutcome, u32) {
-    let question = FutureQuestion {
-        goal: goal.to_owned(),
-        faults: 3,
-        seconds: 2,
-        kinds: kinds.to_vec(),
-    };
-    let job = FutureJob {
-        question,
-        round: 0,
-        worker: 0,
-        workers,
-    };
+    let question = FutureQuestion { goal: goal.to_owned(), faults: 3, seconds: 2, kinds: kinds.to_vec() };
+    let job = FutureJob { question, round: 0, worker: 0, workers };
     let mut search = match Search::new(&start(page, goal).unwrap().state, job) {
         Ok(search) => search,
         Err(outcome) => return (outcome, 0),
@@ -80,10 +70,7 @@ pub(crate) fn search(page: &mut Page, goal: &str, kinds: &[FutureFault], workers
 fn find(page: &mut Page, goal: &str, kinds: &[FutureFault]) -> FoundFuture {
     match search(page, goal, kinds, 1).0 {
         FutureOutcome::Found(found) => {
-            found
-                .lines
-                .iter()
-                .for_each(|line| println!("  {} {}", line.at, line.text));
+            found.lines.iter().for_each(|line| println!("  {} {}", line.at, line.text));
             assert!(found.faults <= 3);
             found
         }
@@ -156,12 +143,7 @@ fn what_raft_allows_is_found_and_violates_nothing() {
 
 #[test]
 fn a_future_has_only_allowed_faults_and_only_those_that_it_needs() {
-    let words = [
-        (Crash, "crashes"),
-        (Cut, "cut off"),
-        (Drop, "dropped"),
-        (Delay, "longer"),
-    ];
+    let words = [(Crash, "crashes"), (Cut, "cut off"), (Drop, "dropped"), (Delay, "longer")];
     for (kind, word) in sweep::sample(4, words) {
         let mut page = calm(Rules::default());
         let found = find(&mut page, "a node started an election", &[kind]);
@@ -169,11 +151,7 @@ fn a_future_has_only_allowed_faults_and_only_those_that_it_needs() {
         assert!(faults > 0 && faults == usize::from(found.faults), "{found:?}");
         open(&mut page, &found);
     }
-    let found = find(
-        &mut calm(Rules::default()),
-        "two nodes are down and a push is answered",
-        ALL,
-    );
+    let found = find(&mut calm(Rules::default()), "two nodes are down and a push is answered", ALL);
     assert_eq!(found.faults, 2);
     assert!(find(&mut calm(Rules::default()), "a node leads for 500 ms", ALL).comes_by_itself);
 }
@@ -246,11 +224,7 @@ fn futures_start_with_the_nodes_and_members_of_their_instant() {
 #[test]
 fn a_goal_about_a_node_that_does_not_exist_is_refused_at_once() {
     let mut page = calm(Rules::default());
-    for (goal, node) in [
-        ("Node 9 leads.", 9),
-        ("a node follows nodes 1, 6", 6),
-        ("node 0 is down", 0),
-    ] {
+    for (goal, node) in [("Node 9 leads.", 9), ("a node follows nodes 1, 6", 6), ("node 0 is down", 0)] {
         let why = start(&mut page, goal).unwrap_err();
         assert!(why.contains(&format!("there is no node {node};")), "{why}");
     }
@@ -265,19 +239,13 @@ fn a_future_restarts_a_member_and_no_removed_node() {
     page.act(UserAction::Crash(NodeId(4)));
     page.act(UserAction::Crash(NodeId(5)));
     find(&mut page, "node 4 runs", &[Crash]);
-    assert_eq!(
-        search(&mut page, "node 5 runs", &[Crash], 40).0,
-        FutureOutcome::NotFound
-    );
+    assert_eq!(search(&mut page, "node 5 runs", &[Crash], 40).0, FutureOutcome::NotFound);
 }
 
 #[test]
 fn a_future_continues_the_calls_and_requests_of_its_instant() {
     let create = UserAction::Submit("create_queue 7".parse().unwrap());
-    for (action, goal) in [
-        (create, "create_queue 7 is answered"),
-        (make([6], Standing::Voter), "node 6 is a voter"),
-    ] {
+    for (action, goal) in [(create, "create_queue 7 is answered"), (make([6], Standing::Voter), "node 6 is a voter")] {
         let mut page = calm(Rules::default());
         page.act(action);
         page.look(1_500_001);

@@ -65,11 +65,7 @@ fn lost_inputs_are_named_in_the_verdict_the_export_files_links_and_branches() {
         page.act(UserAction::FireTimer(NodeId(1)));
         verdicts.push(verdict(&mut page));
         for verdict in verdicts {
-            assert_eq!(
-                (verdict.violation, verdict.unjudged),
-                (None, Some(gap.clone())),
-                "{lost}, {unknown}"
-            );
+            assert_eq!((verdict.violation, verdict.unjudged), (None, Some(gap.clone())), "{lost}, {unknown}");
         }
     }
 }

@@ -34,11 +34,9 @@ fn every_event_of_runs_with_faults_is_translated() {
         );
     }
     assert!(incomplete.is_empty(), "{incomplete:#?}");
-    for expected in [
-        "die Stimme: das Log dieses Knotens endet bei",
-        " festgeschrieben: gespeichert auf Knoten",
-        "Störung beginnt",
-    ] {
+    for expected in
+        ["die Stimme: das Log dieses Knotens endet bei", " festgeschrieben: gespeichert auf Knoten", "Störung beginnt"]
+    {
         assert!(german.contains(expected), "{expected}");
     }
     for english in ["Node", " the ", " of ", " to ", "entry"] {
@@ -57,8 +55,5 @@ fn the_timeline_and_its_search_are_german_and_exports_are_not() {
     assert_eq!(page.make_text(ExportKind::Shiviz), export);
     assert!(shown(&page.wants(search())).is_some());
     let picture = page.make_text(ExportKind::Svg);
-    assert!(
-        picture.contains(">Garantien<") && picture.contains("· Knoten ") && !picture.contains("Node"),
-        "{picture}"
-    );
+    assert!(picture.contains(">Garantien<") && picture.contains("· Knoten ") && !picture.contains("Node"), "{picture}");
 }

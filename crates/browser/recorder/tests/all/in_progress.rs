@@ -77,23 +77,13 @@ fn a_waiting_push_is_answered_without_a_second_entry() {
     assert_eq!(log.matches("item: 42").count(), 1, "{log}");
     // The export has one call with its answer, although they lie in different runs.
     let history = page.make_text(ExportKind::History);
-    let lines = |kind| {
-        history
-            .lines()
-            .filter(|line| line.contains(":f :push") && line.contains(kind))
-            .count()
-    };
+    let lines = |kind| history.lines().filter(|line| line.contains(":f :push") && line.contains(kind)).count();
     assert_eq!([":invoke", ":ok"].map(lines), [1, 1], "{history}");
 }
 
 fn repair_of_three_groups() -> Page {
     let mut page = lesson("218-three-three-three");
-    let cut = |shown: Shown| {
-        shown
-            .nodes
-            .into_iter()
-            .flat_map(|node| node.cut.into_iter().map(move |to| (node.id, to)))
-    };
+    let cut = |shown: Shown| shown.nodes.into_iter().flat_map(|node| node.cut.into_iter().map(move |to| (node.id, to)));
     // The action starts the branch, and changes nothing.
     for (from, to) in cut(page.act(UserAction::Start(NodeId(1)))) {
         let settings = LinkSettings::default();
@@ -124,11 +114,7 @@ fn each_push_takes_effect_once_whenever_a_branch_of_a_branch_crashes_the_leader(
         page.act(Crash(NodeId(1)));
         let end = end(&mut page);
         assert_eq!(items(&end), [1, 2, 3, 4, 5, 6], "{us}");
-        assert!(
-            end.calls.iter().all(|(_, answered)| answered.is_some()),
-            "{us}: {:?}",
-            end.calls
-        );
+        assert!(end.calls.iter().all(|(_, answered)| answered.is_some()), "{us}: {:?}", end.calls);
         assert_clean(&mut page);
         assert_reopens(&mut page, end.at.0);
     }
@@ -143,9 +129,7 @@ fn run_until_a_push_waits(world: &mut World<'_>) -> Call {
         world.history().calls().iter().filter(is_push).find(is_sent).cloned()
     };
     world.run_until(Instant(1_000_000), |_| false).unwrap();
-    world
-        .run_until(Instant(3_000_000), |world| waiting(world).is_some())
-        .unwrap();
+    world.run_until(Instant(3_000_000), |world| waiting(world).is_some()).unwrap();
     let call = waiting(world).unwrap();
     world.run_until(world.now(), |_| false).unwrap();
     call
@@ -160,13 +144,8 @@ fn crash_during_a_live_push() -> (Page, String) {
     world.run_until(Instant(at.0 + 200_000), |_| false).unwrap();
     let mut page = in_files(world.take_segments());
     let (session, sequence) = call.key.unwrap();
-    let events = [
-        ClientEvent::Invoked(call.operation.clone()),
-        ClientEvent::Sent(session, sequence),
-    ];
-    page.receive(ToRecorder::ClientEvents(
-        events.map(|event| (call.at, call.client, event)).into(),
-    ));
+    let events = [ClientEvent::Invoked(call.operation.clone()), ClientEvent::Sent(session, sequence)];
+    page.receive(ToRecorder::ClientEvents(events.map(|event| (call.at, call.client, event)).into()));
     look(&mut page, at.0);
     let leader = leader(&page.look(at.0));
     page.act(Crash(leader));
@@ -214,9 +193,7 @@ fn a_transfer_that_was_requested_takes_place() {
 }
 
 fn request_of(action: UserAction) -> AdminRequest {
-    let UserAction::Admin(request) = action else {
-        unreachable!()
-    };
+    let UserAction::Admin(request) = action else { unreachable!() };
     request
 }
 
@@ -232,11 +209,7 @@ fn a_request_of_the_live_cluster_continues_until_it_is_cancelled_also_in_a_file(
     let mut other = Page::new(3, 0);
     other.open("run.ftqr", page.make(ExportKind::File));
     for (mut page, run) in [(page, 0), (other, 1)] {
-        for (us, voters) in [
-            (499_999, "voters 1 2 3"),
-            (600_000, "voters 1 2 3 4"),
-            (700_000, "voters 1 2 3"),
-        ] {
+        for (us, voters) in [(499_999, "voters 1 2 3"), (600_000, "voters 1 2 3 4"), (700_000, "voters 1 2 3")] {
             page.look_in(run, us);
             page.act(Crash(NodeId(3)));
             assert_eq!(configuration(&end(&mut page)), voters, "{us}");

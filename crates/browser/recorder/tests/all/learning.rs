@@ -23,12 +23,8 @@ struct Learner {
 
 impl Learner {
     fn open(file: LessonFile, bookmark: Bookmark) -> Learner {
-        let mut learner = Learner {
-            page: Page::after(1),
-            view: LessonView::default(),
-            shown: None,
-            notices: Vec::new(),
-        };
+        let mut learner =
+            Learner { page: Page::after(1), view: LessonView::default(), shown: None, notices: Vec::new() };
         learner.wants(LearnRequest::ReduceMotion(true));
         learner.wants(LearnRequest::Open(file, bookmark));
         learner
@@ -69,11 +65,7 @@ impl Learner {
 
     fn runs(&self) -> usize {
         let count = |part: &FromRecorder| {
-            if let FromRecorder::Runs(runs) = part {
-                runs.len()
-            } else {
-                0
-            }
+            if let FromRecorder::Runs(runs) = part { runs.len() } else { 0 }
         };
         self.page.recording.panel().iter().map(count).sum()
     }
@@ -88,14 +80,7 @@ fn files() -> impl Iterator<Item = (LessonFile, Lesson)> {
         let path = entry.unwrap().path();
         let (name, text) = (path.display().to_string(), std::fs::read_to_string(&path).unwrap());
         let lesson = Lesson::read(&text, None).unwrap();
-        (
-            LessonFile {
-                name,
-                text,
-                ..LessonFile::default()
-            },
-            lesson,
-        )
+        (LessonFile { name, text, ..LessonFile::default() }, lesson)
     })
 }
 
@@ -144,25 +129,14 @@ fn every_challenge_is_solved_by_its_solution_and_the_link_opens_that_run() {
                 continue;
             }
             learner.looks_at(together[0].0);
-            together
-                .iter()
-                .for_each(|(_, action)| learner.page.receive(ToRecorder::Act(action.clone())));
+            together.iter().for_each(|(_, action)| learner.page.receive(ToRecorder::Act(action.clone())));
             learner.wants(LearnRequest::ReduceMotion(true));
         }
-        let score = if lesson.is_dare() {
-            clicks.len() as u32
-        } else {
-            lessons::count_actions(&actions)
-        };
+        let score = if lesson.is_dare() { clicks.len() as u32 } else { lessons::count_actions(&actions) };
         assert_eq!(learner.best(), Some(score), "{}", lesson.about.title);
         let mut other = Page::after(1);
         other.open_link(&learner.view.bookmark.best.as_ref().unwrap().1);
-        assert_eq!(
-            shown(&other.frame()).unwrap().hash,
-            learner.shown().hash,
-            "{}",
-            lesson.about.title
-        );
+        assert_eq!(shown(&other.frame()).unwrap().hash, learner.shown().hash, "{}", lesson.about.title);
     }
 }
 
@@ -181,10 +155,7 @@ fn a_challenge_counts_allowed_actions_and_keeps_the_best() {
         (2..=4).for_each(|node| learner.crashes(node));
         learner.best()
     };
-    assert_eq!(
-        [1, 0, 2].map(|detours| solve(&mut learner, detours)),
-        [5, 3, 3].map(Some)
-    );
+    assert_eq!([1, 0, 2].map(|detours| solve(&mut learner, detours)), [5, 3, 3].map(Some));
     let mut later = Learner::open(file("make-it-unavailable"), learner.view.bookmark);
     later.wants(LearnRequest::Undo);
     assert_eq!((later.view.bookmark.attempt.len(), later.best()), (6, Some(3)));
@@ -221,10 +192,7 @@ fn a_click_on_a_mark_or_a_bar_chooses_the_instant_if_a_question_asks_for_one() {
     // These clicks are on the row of Node 1, after the question's instant.
     for (x, y) in (50..90).flat_map(|x| (28..35).map(move |y| (f64::from(x * 8), f64::from(y * 5)))) {
         learner.looks_at(first);
-        for gesture in [
-            Gesture::Press { pointer, x, y },
-            Gesture::Release { pointer, x, y, whole },
-        ] {
+        for gesture in [Gesture::Press { pointer, x, y }, Gesture::Release { pointer, x, y, whole }] {
             learner.page.receive(ToRecorder::Timeline(gesture));
         }
         let said = learner.page.frame();
@@ -269,16 +237,10 @@ fn a_wrong_file_is_refused_with_its_line_and_the_open_lesson_stays() {
 #[test]
 fn a_wrong_file_gets_an_answer_without_a_card() {
     let mut page = Page::after(1);
-    let broken = LessonFile {
-        text: "titel: Dead".to_owned(),
-        ..file("figure-8")
-    };
+    let broken = LessonFile { text: "titel: Dead".to_owned(), ..file("figure-8") };
     page.receive(ToRecorder::Learn(LearnRequest::Describe(broken)));
     let said = page.frame();
-    assert!(
-        said.iter()
-            .any(|it| matches!(it, FromRecorder::Learn(LearnReport::Card(_, None))))
-    );
+    assert!(said.iter().any(|it| matches!(it, FromRecorder::Learn(LearnReport::Card(_, None)))));
     assert_eq!(notices(&said).len(), 1);
 }
 
@@ -290,13 +252,7 @@ fn after_a_change_of_its_script_a_finished_lesson_stays_so_and_another_says_that
         learner.wants(LearnRequest::Go(step));
         let (bookmark, is_last) = (learner.view.bookmark.clone(), step == steps - 1);
         assert!(!Learner::open(file("figure-8"), bookmark.clone()).view.has_changed);
-        let mut later = Learner::open(
-            file("figure-8"),
-            Bookmark {
-                script: bookmark.script ^ 1,
-                ..bookmark
-            },
-        );
+        let mut later = Learner::open(file("figure-8"), Bookmark { script: bookmark.script ^ 1, ..bookmark });
         let Bookmark { step, is_finished, .. } = later.view.bookmark;
         assert_eq!((step, is_finished, later.view.has_changed), (0, is_last, !is_last));
         later.wants(LearnRequest::Go(1));
@@ -321,9 +277,7 @@ fn the_shortest_arc_answers_who_takes_over() {
     let mut learner = Learner::open(file("when-the-leader-fails"), Bookmark::default());
     learner.wants(LearnRequest::Go(1));
     let running = learner.shown().nodes.iter().filter(|node| node.runs);
-    let mut timers: Vec<_> = running
-        .map(|node| (node.status.as_ref().unwrap().deadline, node.id))
-        .collect();
+    let mut timers: Vec<_> = running.map(|node| (node.status.as_ref().unwrap().deadline, node.id)).collect();
     timers.sort();
     learner.wants(LearnRequest::Answer(NO_ANSWER));
     let right = learner.view.question.clone().unwrap().reply.unwrap().right;
@@ -340,10 +294,7 @@ fn the_four_dots_of_a_push_are_its_copies_and_have_left_the_leader() {
     assert_eq!(dots.len(), 4, "{dots:?}");
     for dot in dots {
         assert!(matches!(dot.summary, MessageSummary::Append { .. }), "{dot:?}");
-        assert!(
-            4 * shown.at.since(dot.sent).0 >= dot.arrives.since(dot.sent).0,
-            "{dot:?}"
-        );
+        assert!(4 * shown.at.since(dot.sent).0 >= dot.arrives.since(dot.sent).0, "{dot:?}");
     }
 }
 
@@ -352,30 +303,16 @@ fn the_past_remembers_what_a_crashed_leader_had_committed() {
     let mut learner = Learner::open(file("figure-7"), Bookmark::default());
     let known = |shown: &Shown| {
         let of_nodes = shown.nodes.iter().map(|node| node.committed);
-        of_nodes
-            .chain(
-                shown
-                    .nodes
-                    .iter()
-                    .flat_map(|node| &node.status)
-                    .map(|it| it.commit_index),
-            )
-            .max()
+        of_nodes.chain(shown.nodes.iter().flat_map(|node| &node.status).map(|it| it.commit_index)).max()
     };
     let before = known(learner.shown());
     (1..=7).for_each(|node| learner.crashes(node));
-    assert!(
-        before > Some(LogIndex::ZERO) && known(learner.shown()) == before,
-        "{before:?}"
-    );
+    assert!(before > Some(LogIndex::ZERO) && known(learner.shown()) == before, "{before:?}");
 }
 
 #[test]
 fn the_verdict_names_two_leaders_of_one_term() {
     let learner = Learner::open(file("forgotten-vote"), Bookmark::default());
     let panel = learner.page.panel_text();
-    assert!(
-        panel.contains("TwoLeaders { term: Term(2), first: NodeId(1), second: NodeId(3) }"),
-        "{panel}"
-    );
+    assert!(panel.contains("TwoLeaders { term: Term(2), first: NodeId(1), second: NodeId(3) }"), "{panel}");
 }

@@ -42,18 +42,12 @@ fn visit(page: &mut Page, line: Line, later: bool) -> Shown {
 }
 
 fn status(shown: &Shown, id: NodeId) -> Option<&Status> {
-    shown
-        .nodes
-        .iter()
-        .find(|node| node.id == id && node.runs)?
-        .status
-        .as_ref()
+    shown.nodes.iter().find(|node| node.id == id && node.runs)?.status.as_ref()
 }
 
 fn with_role(shown: &Shown, role: Role) -> Vec<NodeId> {
     let all = shown.nodes.iter().map(|node| node.id);
-    all.filter(|id| status(shown, *id).is_some_and(|status| status.role == role))
-        .collect()
+    all.filter(|id| status(shown, *id).is_some_and(|status| status.role == role)).collect()
 }
 
 /// Reports whether a node's states before and after an instant fit a use of the line.
@@ -77,10 +71,7 @@ fn agrees(line: Line, old: &Status, new: &Status) -> bool {
 fn every_line_is_used_by_a_run_when_the_state_of_its_node_agrees() {
     let mut unused = BTreeSet::from_iter(Line::ALL.iter().copied());
     for seed in 0..40 {
-        let options = ScenarioOptions {
-            flush: Some(Duration::from_millis(2)),
-            ..with_every_fault(5, 10, 20)
-        };
+        let options = ScenarioOptions { flush: Some(Duration::from_millis(2)), ..with_every_fault(5, 10, 20) };
         let mut scenario = Scenario::drawn(seed, options);
         scenario.settings.compact_after = 4;
         let mut page = Page::new(5, 0);
@@ -172,10 +163,7 @@ fn an_election_says_why_each_other_node_did_not_win() {
     let left = status(&page.look(asked.0 - 1), voter).unwrap().deadline.since(asked);
     let said = account(&mut page, 4_900_000);
     assert!(said.contains(&format!("{leader} had crashed.")), "{said}");
-    assert!(
-        said.contains(&format!("{voter} had {} of", left.0.div_ceil(1_000))),
-        "{said}"
-    );
+    assert!(said.contains(&format!("{voter} had {} of", left.0.div_ceil(1_000))), "{said}");
 
     page.look_in(0, 3_000_000);
     // With the extensions, nobody becomes a candidate while the leader lives.
@@ -183,10 +171,7 @@ fn an_election_says_why_each_other_node_did_not_win() {
     page.act(UserAction::FireTimer(followers[0]));
     page.act(UserAction::FireTimer(followers[1]));
     let said = account(&mut page, 4_900_000);
-    assert!(
-        said.contains("it needed 3 votes and got") && said.contains("it had voted for itself"),
-        "{said}"
-    );
+    assert!(said.contains("it needed 3 votes and got") && said.contains("it had voted for itself"), "{said}");
 }
 
 #[test]

@@ -75,11 +75,7 @@ fn all(page: &mut Page, at_us: u64) {
     wants(page, Request::SaveActivity(NodeId(1)));
     wants(page, Request::SaveState(NodeId(1)));
     took(page, "a branch", ToRecorder::Act(UserAction::Crash(NodeId(1))));
-    took(
-        page,
-        "a second act there",
-        ToRecorder::Act(UserAction::Crash(NodeId(2))),
-    );
+    took(page, "a second act there", ToRecorder::Act(UserAction::Crash(NodeId(2))));
     for request in [
         Request::Compare(Some(LIVE)),
         Request::Extend,
@@ -97,14 +93,8 @@ fn an_hour() {
     let scenario = busy_scenario(5, SECONDS, 20);
     let since = Wall::now();
     let (mut page, judged) = after_an_hour(&scenario);
-    println!(
-        "A live run of an hour (recorded in {:.1} s):",
-        since.elapsed().as_secs_f64()
-    );
-    println!(
-        "{:>9.1} ms  the longest check of the clients' answers",
-        judged.as_secs_f64() * 1e3
-    );
+    println!("A live run of an hour (recorded in {:.1} s):", since.elapsed().as_secs_f64());
+    println!("{:>9.1} ms  the longest check of the clients' answers", judged.as_secs_f64() * 1e3);
     all(&mut page, 1_800_000_000);
     wants(&mut page, Request::Show(LIVE));
     wants(&mut page, Request::LookAt(Some(Instant(1_800_000_000))));
@@ -117,10 +107,6 @@ fn an_hour() {
     let bytes = sim::file::write(&scenario).unwrap();
     let name = "hour.ftq".to_owned();
     took(&mut page, "open it", ToRecorder::OpenFile { name, bytes });
-    took(
-        &mut page,
-        "press in its middle",
-        ToRecorder::Timeline(Gesture::Key("End".to_owned())),
-    );
+    took(&mut page, "press in its middle", ToRecorder::Timeline(Gesture::Key("End".to_owned())));
     all(&mut page, 600_000_000);
 }

@@ -7,10 +7,7 @@ use recorder::FilePart;
 use test_kit::page::{Page, answers, made, percent, posted, refusal};
 use trace::UserAction;
 
-const TRACE: ToRecorder = ToRecorder::Ask {
-    number: 0,
-    question: Question::Trace,
-};
+const TRACE: ToRecorder = ToRecorder::Ask { number: 0, question: Question::Trace };
 
 /// Returns all requests that take long.
 fn long() -> impl Iterator<Item = ToRecorder> {
@@ -66,21 +63,11 @@ fn exports_in_steps_show_their_progress_and_have_the_same_content() {
             let expected = at_once.made_by(what.clone());
             page.receive(what.clone());
             let (said, parts, percents) = all(&mut page);
-            assert!(
-                made(&said, &parts) == Some(expected),
-                "{what:?}, branches: {branches}: the content differs"
-            );
+            assert!(made(&said, &parts) == Some(expected), "{what:?}, branches: {branches}: the content differs");
             assert!(percents.len() > 3, "{what:?}, branches: {branches}: {percents:?}");
             // A link can need several tries. The progress never goes back in between.
-            assert!(
-                percents.is_sorted() && *percents.last().unwrap() <= 100,
-                "{what:?}: {percents:?}"
-            );
-            assert_eq!(
-                percent(page.recording.panel()),
-                None,
-                "{what:?}: the progress bar is gone"
-            );
+            assert!(percents.is_sorted() && *percents.last().unwrap() <= 100, "{what:?}: {percents:?}");
+            assert_eq!(percent(page.recording.panel()), None, "{what:?}: the progress bar is gone");
         }
     }
 }
@@ -128,12 +115,7 @@ fn an_export_can_be_cancelled() {
         let (_, parts, _) = all(&mut page);
         let is_cancelled = |part: &FilePart| *part == FilePart::Nothing;
         let position = parts.iter().position(is_cancelled).map_or(0, |position| position + 1);
-        assert!(
-            parts[..position]
-                .iter()
-                .all(|part| !matches!(part, FilePart::End { .. })),
-            "{what:?}"
-        );
+        assert!(parts[..position].iter().all(|part| !matches!(part, FilePart::End { .. })), "{what:?}");
         let history = String::from_utf8(made(&[], &parts[position..]).unwrap()).unwrap();
         assert!(history.is_empty() || history.starts_with("{:index 0"), "{what:?}");
         assert_eq!(percent(page.recording.panel()), None, "{what:?}");
@@ -142,20 +124,14 @@ fn an_export_can_be_cancelled() {
 
 #[test]
 fn the_file_for_a_saved_page_is_that_of_save_run_and_is_not_downloaded() {
-    const RUN_FILE: ToRecorder = ToRecorder::Ask {
-        number: 7,
-        question: Question::RunFile,
-    };
+    const RUN_FILE: ToRecorder = ToRecorder::Ask { number: 7, question: Question::RunFile };
     for branches in [false, true] {
         let mut page = a_minute(branches);
         let expected = Answer::Bytes(codec::encode(&(Instant(0), page.make(ExportKind::File))));
         page.recording.work_in_steps();
         page.receive(RUN_FILE);
         let (said, parts, _) = all(&mut page);
-        assert!(
-            answers(&said) == [(7, expected)] && parts.is_empty(),
-            "branches: {branches}"
-        );
+        assert!(answers(&said) == [(7, expected)] && parts.is_empty(), "branches: {branches}");
 
         page.receive(RUN_FILE);
         let refused = refusal(&page.wants(Request::CancelExport));

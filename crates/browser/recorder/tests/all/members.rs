@@ -21,10 +21,7 @@ use crate::rollback::{commits, goes_back, in_files, last_index, look, opened_els
 
 pub(crate) fn make(nodes: impl IntoIterator<Item = u8>, goal: Standing) -> UserAction {
     let goals = nodes.into_iter().map(|id| (NodeId(id), goal)).collect();
-    Admin(AdminRequest::ChangeMembers(Change {
-        goals,
-        ..Change::default()
-    }))
+    Admin(AdminRequest::ChangeMembers(Change { goals, ..Change::default() }))
 }
 
 pub(crate) fn transfer(to: u8) -> UserAction {
@@ -39,10 +36,7 @@ fn grown() -> Vec<NodeSegment> {
 /// Returns the configuration of the leader in words.
 pub(crate) fn configuration(shown: &Shown) -> String {
     let mut all = shown.nodes.iter().filter_map(|node| node.status.as_ref());
-    all.find(|status| status.role == Role::Leader)
-        .expect("a node leads")
-        .configuration
-        .to_string()
+    all.find(|status| status.role == Role::Leader).expect("a node leads").configuration.to_string()
 }
 
 pub(crate) fn verdict(page: &mut Page) -> Verdict {
@@ -148,26 +142,15 @@ fn a_branch_grows_to_fifteen_nodes_with_links_like_the_others() {
     assert_eq!(nodes.len(), 15);
     for resumed in nodes {
         let node = Node::load(&resumed.from.unwrap().state.unwrap()).unwrap();
-        assert_eq!(
-            (node.members(), node.options().priority(NodeId(7))),
-            (&members(3)[..], 90)
-        );
-        assert_eq!(
-            node.links()
-                .filter(|(_, link)| *link == LinkSettings::default())
-                .count(),
-            14
-        );
+        assert_eq!((node.members(), node.options().priority(NodeId(7))), (&members(3)[..], 90));
+        assert_eq!(node.links().filter(|(_, link)| *link == LinkSettings::default()).count(), 14);
     }
 }
 
 #[test]
 fn a_run_without_features_changes_its_members_once_a_person_allows_it() {
     let mut page = Page::new(3, 0);
-    page.open(
-        "old.ftqr",
-        include_bytes!("../../../../../tests/released/e68f273/page-run.ftqr").to_vec(),
-    );
+    page.open("old.ftqr", include_bytes!("../../../../../tests/released/e68f273/page-run.ftqr").to_vec());
     let old = shown(&page.frame()).unwrap();
     assert_eq!(old.options.features, Features::NONE);
     let new = old.founders + 1;
@@ -187,10 +170,7 @@ fn a_run_without_features_changes_its_members_once_a_person_allows_it() {
 fn a_wiped_node_rejoins_and_only_voters_count_for_a_lost_majority() {
     let wipes = |ids: &[u8]| {
         let mut acts = vec![(5, make(4..=7, Learner))];
-        acts.extend(
-            ids.iter()
-                .flat_map(|&id| [(10, Wipe(NodeId(id))), (12, Start(NodeId(id)))]),
-        );
+        acts.extend(ids.iter().flat_map(|&id| [(10, Wipe(NodeId(id))), (12, Start(NodeId(id)))]));
         in_files(live_run(25, &acts).concat())
     };
     assert!(verdict(&mut wipes(&[2, 3])).unjudged.is_some());
@@ -206,10 +186,7 @@ fn a_wiped_node_rejoins_and_only_voters_count_for_a_lost_majority() {
     }
     page.look_in(0, 0);
     let nodes = goes_back(&mut page, 1_100_000).nodes;
-    assert_eq!(
-        [1, 2].map(|position| nodes[position].options.empty_disk),
-        [EmptyDisk::New, EmptyDisk::Wiped]
-    );
+    assert_eq!([1, 2].map(|position| nodes[position].options.empty_disk), [EmptyDisk::New, EmptyDisk::Wiped]);
 }
 
 #[test]
@@ -221,10 +198,7 @@ fn a_rollback_and_its_undo_change_the_number_of_nodes() {
 
     look(&mut page, 2_000_000);
     page.wants(Request::Confirm(ConfirmableAction::GoLive));
-    let Some(FileCommand::Prepare {
-        logs, founders, epoch, ..
-    }) = page.recording.take_file_commands().pop()
-    else {
+    let Some(FileCommand::Prepare { logs, founders, epoch, .. }) = page.recording.take_file_commands().pop() else {
         panic!("logs are written")
     };
     assert_eq!((logs.len(), founders), (5, members(3)));
@@ -307,14 +281,8 @@ fn eventful() -> Page {
 fn marks_explain_themselves_with_reason_and_source() {
     let mut page = eventful();
     for (text, explained) in [
-        (
-            "joint configuration",
-            "old voters 1 2 3 and new voters 1 2 3 4 (Raft §6",
-        ),
-        (
-            "transfers its leadership to Node 2",
-            "it was asked to (dissertation 3.10)",
-        ),
+        ("joint configuration", "old voters 1 2 3 and new voters 1 2 3 4 (Raft §6"),
+        ("transfers its leadership to Node 2", "it was asked to (dissertation 3.10)"),
         ("Node 2 is elected", "Node 1 transferred its leadership."),
         ("Node 2 is elected", "Node 5 was a learner"),
         ("has caught up", "(added by FTQueue)"),
@@ -325,14 +293,8 @@ fn marks_explain_themselves_with_reason_and_source() {
         ("PreVote", "(dissertation 9.6)"),
     ] {
         let said = page.wants(Request::View(ViewRequest::Search(text.to_owned())));
-        let chosen = format!(
-            "{:?}",
-            said.iter().find(|message| matches!(message, FromRecorder::Chosen(_)))
-        );
-        assert!(
-            chosen.contains(explained) && !chosen.contains("Raft dissertation"),
-            "{text}: {chosen}"
-        );
+        let chosen = format!("{:?}", said.iter().find(|message| matches!(message, FromRecorder::Chosen(_))));
+        assert!(chosen.contains(explained) && !chosen.contains("Raft dissertation"), "{text}: {chosen}");
     }
 }
 
@@ -344,10 +306,7 @@ fn a_comparison_names_other_voters() {
     page.look(2_000_000);
     page.wants(Request::Compare(Some(page_protocol::LIVE)));
     let panel = page.panel_text();
-    assert!(
-        panel.contains("voters 1 2 instead of 1 2 3 4 5") && panel.contains("missing"),
-        "{panel}"
-    );
+    assert!(panel.contains("voters 1 2 instead of 1 2 3 4 5") && panel.contains("missing"), "{panel}");
 }
 
 #[test]
@@ -366,11 +325,7 @@ fn all_exports_have_the_new_nodes_and_roles() {
 
 #[test]
 fn a_scenario_with_changing_members_opens_and_branches() {
-    let options = sim::ScenarioOptions {
-        seconds: Some(6),
-        rate: Some(10),
-        ..sim::ScenarioOptions::default()
-    };
+    let options = sim::ScenarioOptions { seconds: Some(6), rate: Some(10), ..sim::ScenarioOptions::default() };
     let scenarios = (0..200).map(|seed| sim::Scenario::drawn(seed, options));
     let mut has_changed = false;
     for scenario in scenarios.filter(|scenario| scenario.settings.spares > 0).take(6) {
@@ -381,12 +336,7 @@ fn a_scenario_with_changing_members_opens_and_branches() {
             assert_eq!(shown.founders, scenario.settings.nodes - scenario.settings.spares);
             has_changed |= status(&shown, 1).configuration_index > LogIndex::ZERO;
             page.act(make([scenario.settings.nodes + 1], Voter));
-            assert_eq!(
-                verdict(&mut page).violation,
-                None,
-                "seed {} at {us}",
-                scenario.settings.seed
-            );
+            assert_eq!(verdict(&mut page).violation, None, "seed {} at {us}", scenario.settings.seed);
         }
         assert_eq!(page.look(6_000_000).hash, opened_elsewhere(&mut page).hash);
     }

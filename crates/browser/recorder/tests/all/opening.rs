@@ -51,11 +51,7 @@ fn files_opened_in_steps_show_their_progress_and_the_same_run() {
         assert!(percents.is_sorted() && percents.len() > 3, "{name}: {percents:?}");
         assert_eq!(notices(&said), Vec::<&str>::new());
         let now = shown(&said).unwrap();
-        assert_eq!(
-            (now.run, now.at, now.hash),
-            (expected.run, expected.at, expected.hash),
-            "{name}"
-        );
+        assert_eq!((now.run, now.at, now.hash), (expected.run, expected.at, expected.hash), "{name}");
         assert_eq!(percent(page.recording.panel()), None, "the progress bar is gone");
         if name == "run.ftqr" {
             assert_eq!((now.at, now.hash), (there.at, there.hash));
@@ -73,10 +69,7 @@ fn opening_can_be_cancelled() {
     page.work(1);
     page.work(1);
     page.frame();
-    assert!(
-        page.panel_text()
-            .contains("Opening(Some(Progress { title: \"minute.ftq\"")
-    );
+    assert!(page.panel_text().contains("Opening(Some(Progress { title: \"minute.ftq\""));
     page.wants(Request::CancelOpening);
     assert_eq!(page.panel_text(), before, "everything is as it was");
     assert!(!page.is_busy());

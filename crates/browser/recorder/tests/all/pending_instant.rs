@@ -28,10 +28,7 @@ fn comes_to(page: &mut Page, posted: &mut VecDeque<NodeSegment>, until: Instant)
 
 /// Selects the instant as a script does, and requests a link to it.
 fn looks_and_links(page: &mut Page) -> Vec<FromRecorder> {
-    page.receive(ToRecorder::Ask {
-        number: 0,
-        question: Question::Look(Some(AT)),
-    });
+    page.receive(ToRecorder::Ask { number: 0, question: Question::Look(Some(AT)) });
     page.wants(Request::Export(ExportKind::Link))
 }
 
@@ -61,10 +58,7 @@ fn the_shown_and_shared_instant_is_the_selected_one() {
     let said = page.frame_at(2.0);
     let found = shown(&said).unwrap();
     assert_eq!((found.at, found.hash), (expected.at, expected.hash));
-    assert_eq!(
-        found.nodes, expected.nodes,
-        "with what has changed since the instant before"
-    );
+    assert_eq!(found.nodes, expected.nodes, "with what has changed since the instant before");
     assert_eq!(answers(&said).len(), 1);
 
     let mut other = Page::new(3, 6);
@@ -138,9 +132,7 @@ fn with_silent_node() -> (Page, ToRecorder) {
 #[test]
 fn a_branch_waits_for_an_announced_crash() {
     let (mut page, ended) = with_silent_node();
-    let ToRecorder::Ended { node, boot, at } = ended else {
-        unreachable!()
-    };
+    let ToRecorder::Ended { node, boot, at } = ended else { unreachable!() };
     page.recording.ends_soon(node, boot, at);
     page.look(AT.0);
     page.receive(ToRecorder::Act(UserAction::Crash(NodeId(2))));
@@ -150,10 +142,7 @@ fn a_branch_waits_for_an_announced_crash() {
     page.frame_at(5_001.0);
     let branch = page.look_in(1, AT.0 + 1);
     assert_eq!(branch.run, RunId(1));
-    assert_eq!(
-        branch.nodes.iter().map(|node| node.runs).collect::<Vec<_>>(),
-        [false, false, true]
-    );
+    assert_eq!(branch.nodes.iter().map(|node| node.runs).collect::<Vec<_>>(), [false, false, true]);
 }
 
 #[test]
@@ -174,10 +163,7 @@ fn a_link_reopens_a_branch_whose_past_has_changed() {
 fn asks(page: &mut Page, heard: &[NodeSegment], question: &str) -> Vec<FromRecorder> {
     let count = |id| heard.iter().filter(|it| it.node == id).count() as u32;
     let segments = members(3).into_iter().map(|id| (id, heard[0].boot, count(id)));
-    page.receive(ToRecorder::Seen(Seen {
-        at: Some(Instant(6_000_000)),
-        segments: segments.collect(),
-    }));
+    page.receive(ToRecorder::Seen(Seen { at: Some(Instant(6_000_000)), segments: segments.collect() }));
     let question = Question::Why(question.to_owned(), true);
     page.receive(ToRecorder::Ask { number: 0, question });
     page.frame()
@@ -213,17 +199,13 @@ fn a_question_is_answered_after_a_moment_if_inputs_do_not_come() {
 #[test]
 fn a_question_waits_for_an_announced_crash() {
     let (mut page, ended) = with_silent_node();
-    let ToRecorder::Ended { node, boot, at } = ended else {
-        unreachable!()
-    };
+    let ToRecorder::Ended { node, boot, at } = ended else { unreachable!() };
     page.recording.ends_soon(node, boot, at);
     let question = Question::Why("role of node 1".to_owned(), true);
     page.receive(ToRecorder::Ask { number: 0, question });
     assert_eq!(answers(&[page.frame(), page.frame_at(5_000.0)].concat()), []);
     page.receive(ended);
     page.post([]);
-    let Answer::Json(json) = answers(&page.frame_at(5_001.0)).remove(0).1 else {
-        panic!("the question has an answer")
-    };
+    let Answer::Json(json) = answers(&page.frame_at(5_001.0)).remove(0).1 else { panic!("the question has an answer") };
     assert!(String::from_utf8_lossy(&json).contains("Why does Node 1 not run?"));
 }

@@ -63,11 +63,7 @@ fn a_reload_keeps_branches_and_notes() {
 
     let mut next = visit(2, vec![file.clone(), b"torn".to_vec()]);
     let said = next.frame();
-    assert_eq!(
-        (notices(&said), shown(&said)),
-        (Vec::new(), None),
-        "the present is shown"
-    );
+    assert_eq!((notices(&said), shown(&said)), (Vec::new(), None), "the present is shown");
     assert_eq!(names(&mut next), ["Live", "Earlier visit", "Branch 1", "both down"]);
     let all = runs(&mut next);
     assert_eq!(all[2].notes.len(), 1);
@@ -169,9 +165,5 @@ fn a_branch_created_during_the_restore_is_saved() {
     finish(&mut next);
     let file = written(&mut next).expect("the new branch is not on the disk");
     let names = names(&mut visit(2, vec![file]));
-    assert_eq!(
-        names.iter().filter(|name| name.starts_with("Branch")).count(),
-        2,
-        "{names:?}"
-    );
+    assert_eq!(names.iter().filter(|name| name.starts_with("Branch")).count(), 2, "{names:?}");
 }

@@ -10,16 +10,9 @@ use test_kit::page::{Page, answers, posted, refusal};
 use trace::tape::TapeSegment;
 
 fn check(page: &mut Page, node: u8, boot: u32, steps: u64, number: u32) {
-    let recorded = Recorded {
-        boot,
-        steps,
-        fingerprint: 0,
-    };
+    let recorded = Recorded { boot, steps, fingerprint: 0 };
     let node = NodeId(node);
-    page.receive(ToRecorder::Ask {
-        number,
-        question: Question::Check { node, recorded },
-    });
+    page.receive(ToRecorder::Ask { number, question: Question::Check { node, recorded } });
     page.work(1 << 16);
 }
 
@@ -42,9 +35,7 @@ fn each_answer_has_the_number_of_its_question() {
     assert_matches!(answers(&page.frame())[..], [(8, Answer::Json(_))]);
     page.post(later.iter().cloned());
     let answers = answers(&page.frame());
-    let [(7, Answer::Json(json))] = &answers[..] else {
-        panic!("{answers:?}")
-    };
+    let [(7, Answer::Json(json))] = &answers[..] else { panic!("{answers:?}") };
     assert_eq!(serde_json::from_slice::<Value>(json).unwrap()["steps"], steps);
 }
 
@@ -55,11 +46,7 @@ fn a_question_about_inputs_that_never_arrive_is_refused() {
     check(&mut page, 1, 99, 1, 5);
     assert_eq!(answers(&page.frame_at(1_000.0)), []);
     assert_eq!(answers(&page.frame_at(30_000.0)), []);
-    assert!(
-        refusal(&page.frame_at(31_000.0))
-            .unwrap()
-            .contains("did not receive all inputs")
-    );
+    assert!(refusal(&page.frame_at(31_000.0)).unwrap().contains("did not receive all inputs"));
 }
 
 /// No more inputs arrive for an undone history.
@@ -81,10 +68,7 @@ fn every_question_is_answered_once() {
     for (number, question) in (1..).zip(others) {
         page.receive(ToRecorder::Ask { number, question });
         let answers = answers(&page.frame());
-        assert!(
-            matches!(answers[..], [(answered, _)] if answered == number),
-            "{answers:?}"
-        );
+        assert!(matches!(answers[..], [(answered, _)] if answered == number), "{answers:?}");
     }
     for (number, at) in (1..).zip([None, Some(Instant(1_000_000)), Some(Instant(0))]) {
         let question = Question::Look(at);

@@ -25,10 +25,7 @@ fn both(bytes: Vec<u8>) -> [AnyRun; 2] {
         record.write(&mut line).unwrap();
         reader.add_own(&serde_json::from_slice::<Record>(&line).unwrap())
     });
-    [
-        AnyRun::Replayed(Box::new(replayed)),
-        AnyRun::Observed(Box::new(reader.finish().unwrap())),
-    ]
+    [AnyRun::Replayed(Box::new(replayed)), AnyRun::Observed(Box::new(reader.finish().unwrap()))]
 }
 
 /// Compares the nodes that run, at some instants. Returns the number of comparisons.
@@ -38,12 +35,7 @@ fn compare_nodes([replayed, observed]: &[AnyRun; 2], what: &str) -> usize {
         let read_back = observed.nodes_at(at_us);
         for node in replayed.nodes_at(at_us).into_iter().filter(|node| node.role.is_some()) {
             let other = read_back.iter().find(|other| other.name == node.name).unwrap();
-            assert_eq!(
-                (other.role, other.term),
-                (node.role, node.term),
-                "{what}, {} at {at_us}",
-                node.name
-            );
+            assert_eq!((other.role, other.term), (node.role, node.term), "{what}, {} at {at_us}", node.name);
             assert_eq!(other.entries, node.entries, "{what}, {} at {at_us}", node.name);
             count += 1;
         }
@@ -52,29 +44,17 @@ fn compare_nodes([replayed, observed]: &[AnyRun; 2], what: &str) -> usize {
 }
 
 fn broken(run: &AnyRun) -> Vec<Guarantee> {
-    run.verdict()
-        .iter()
-        .filter(|it| it.verdict == Verdict::Broken)
-        .map(|it| it.guarantee)
-        .collect()
+    run.verdict().iter().filter(|it| it.verdict == Verdict::Broken).map(|it| it.guarantee).collect()
 }
 
 #[test]
 fn correct_runs_under_all_faults_come_back_the_same_and_unbroken() {
-    let options = ScenarioOptions {
-        seconds: Some(4),
-        ..ScenarioOptions::default()
-    };
+    let options = ScenarioOptions { seconds: Some(4), ..ScenarioOptions::default() };
     let mut compared = 0;
     for seed in 0..sweep::size(3, 25) {
         let runs = both(sim::file::write(&Scenario::drawn(seed, options)).unwrap());
         compared += compare_nodes(&runs, &format!("seed {seed}"));
-        assert_eq!(
-            (broken(&runs[0]), broken(&runs[1])),
-            (vec![], vec![]),
-            "seed {seed}: {:?}",
-            runs[1].verdict()
-        );
+        assert_eq!((broken(&runs[0]), broken(&runs[1])), (vec![], vec![]), "seed {seed}: {:?}", runs[1].verdict());
         assert!(runs[0].tape().is_some() && runs[1].tape().is_none());
     }
     assert!(compared > sweep::size(20, 400), "{compared}");
@@ -87,19 +67,13 @@ fn recorded_runs_come_back_the_same() {
         assert!(compare_nodes(&runs, name) > 0);
         assert_eq!(broken(&runs[1]), [], "{name}");
         let events = runs[1].events().unwrap();
-        assert_eq!(
-            events.events.iter().any(|event| event.kind == Kind::Wipe),
-            name.contains("wipe"),
-            "{name}"
-        );
+        assert_eq!(events.events.iter().any(|event| event.kind == Kind::Wipe), name.contains("wipe"), "{name}");
     }
 }
 
 #[test]
 fn ablated_runs_get_the_same_verdicts() {
-    let known = include_str!("../../../../../docs/reference/ablations.md")
-        .lines()
-        .filter_map(KnownRun::read);
+    let known = include_str!("../../../../../docs/reference/ablations.md").lines().filter_map(KnownRun::read);
     let (mut count, mut missed) = (0, Vec::new());
     for run in known.filter(|run| SHOWN.iter().any(|guarantee| guarantee.name() == run.guarantee)) {
         let runs = both(sim::file::write(&run.scenario()).unwrap());

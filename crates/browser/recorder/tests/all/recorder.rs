@@ -24,20 +24,14 @@ fn leader(shown: &Shown) -> Option<NodeId> {
 #[test]
 fn an_action_in_the_past_starts_a_branch_and_does_not_change_the_run() {
     let mut page = Page::after(6);
-    assert!(
-        shown(&page.frame()).is_none(),
-        "the present is shown by the page itself"
-    );
+    assert!(shown(&page.frame()).is_none(), "the present is shown by the page itself");
     let before = page.look(4_000_000);
     let crashed = leader(&before).unwrap();
     let branch = page.act(UserAction::Crash(crashed));
     assert_eq!((branch.run, branch.at), (RunId(1), Instant(4_000_000)));
     assert!(page.panel_text().contains("Branch 1"));
     let end = page.look(branch.end.0);
-    assert!(
-        leader(&end).is_some_and(|node| node != crashed),
-        "another leads: {end:?}"
-    );
+    assert!(leader(&end).is_some_and(|node| node != crashed), "another leads: {end:?}");
     // Instants before the start of the branch come from its parent.
     assert_eq!(page.look(3_000_000).run, RunId(1));
     assert_eq!(page.look_in(0, 4_000_000).hash, before.hash);
@@ -91,10 +85,7 @@ fn a_scenario_opens_on_its_failure() {
     let mut page = Page::new(3, 0);
     page.open("failure.ftq", file::write(&scenario).unwrap());
     assert_eq!(shown(&page.frame()).unwrap().at, violation.at);
-    assert!(
-        page.panel_text()
-            .contains(&format!("guarantee: {:?}", violation.guarantee))
-    );
+    assert!(page.panel_text().contains(&format!("guarantee: {:?}", violation.guarantee)));
     // It is saved as a scenario, not as node inputs.
     let kept = page.make(ExportKind::File);
     assert!(kept.len() < 20_000, "{} bytes", kept.len());
@@ -123,11 +114,7 @@ fn a_scenario_shows_its_cuts_while_they_last() {
 fn requests_about_missing_runs_and_messages_do_nothing() {
     let mut page = Page::after(2);
     page.frame();
-    let nobody = MessageId {
-        from: NodeId(7),
-        boot: 1,
-        number: 1,
-    };
+    let nobody = MessageId { from: NodeId(7), boot: 1, number: 1 };
     for request in [
         Request::Show(RunId(99)),
         Request::Delete(RunId(9)),
@@ -161,11 +148,7 @@ fn a_vote_that_is_dropped_elects_nobody() {
         }
     }
     let branch = page.act(UserAction::Crash(crashed));
-    assert_eq!(
-        branch.run,
-        RunId(1),
-        "what is done at one instant is done in one branch"
-    );
+    assert_eq!(branch.run, RunId(1), "what is done at one instant is done in one branch");
     let granted = (4_001_000..branch.end.0).step_by(1_000).find_map(|us| {
         page.look(us).nodes.iter().find_map(|node| {
             let mut arriving = node.arriving.iter();
@@ -180,8 +163,7 @@ fn a_vote_that_is_dropped_elects_nobody() {
     page.wants(Request::Grab(to, message));
     let said = page.wants(Request::AlterMessage(MessageAction::Drop));
     assert!(
-        said.iter()
-            .any(|said| matches!(said, FromRecorder::Chosen(Some((_, card))) if card.lines[0].contains("lost")))
+        said.iter().any(|said| matches!(said, FromRecorder::Chosen(Some((_, card))) if card.lines[0].contains("lost")))
     );
     let other = shown(&said).unwrap();
     assert_ne!(other.run, branch.run);
@@ -223,10 +205,7 @@ fn a_selected_message_replaces_the_selection() {
         .step_by(1_000)
         .find_map(|us| {
             let shown = page.look(us);
-            let mut arriving = shown
-                .nodes
-                .iter()
-                .filter_map(|node| Some((node.id, *node.arriving.first()?)));
+            let mut arriving = shown.nodes.iter().filter_map(|node| Some((node.id, *node.arriving.first()?)));
             arriving.next()
         })
         .expect("nodes exchange messages");
@@ -239,15 +218,8 @@ fn a_selected_message_replaces_the_selection() {
         })
     };
     let title = format!("{} → {to}: {}", arriving.message.from, arriving.summary);
-    assert_eq!(
-        explained(Request::View(ViewRequest::Light(LogIndex(1)))),
-        Some(Some(title))
-    );
-    assert_eq!(
-        explained(Request::View(ViewRequest::LightNothing)),
-        None,
-        "the console stays open"
-    );
+    assert_eq!(explained(Request::View(ViewRequest::Light(LogIndex(1)))), Some(Some(title)));
+    assert_eq!(explained(Request::View(ViewRequest::LightNothing)), None, "the console stays open");
 }
 
 #[test]
@@ -257,10 +229,7 @@ fn a_disk_that_was_wiped_in_a_branch_is_empty_in_a_branch_of_it() {
     assert_eq!(page.act(UserAction::Wipe(NodeId(3))).run, RunId(1));
     let us = 4_700_000;
     page.look(us);
-    let settings = netem::LinkSettings {
-        cut: true,
-        ..netem::LinkSettings::default()
-    };
+    let settings = netem::LinkSettings { cut: true, ..netem::LinkSettings::default() };
     for (from, to) in [(1, 2), (2, 1), (1, 3), (3, 1)] {
         let (from, to) = (NodeId(from), NodeId(to));
         page.act(UserAction::SetLink { from, to, settings });
@@ -307,10 +276,7 @@ fn the_timeline_of_a_branch_stays_at_its_end() {
 #[test]
 fn looking_at_no_instant_shows_the_present_of_the_live_run() {
     let mut page = at_the_end_of_a_branch();
-    page.receive(ToRecorder::Ask {
-        number: 0,
-        question: Question::Look(None),
-    });
+    page.receive(ToRecorder::Ask { number: 0, question: Question::Look(None) });
     let said = page.frame();
     assert!(said.contains(&FromRecorder::Shown(None)), "{said:?}");
 }

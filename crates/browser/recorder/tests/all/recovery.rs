@@ -20,11 +20,7 @@ use crate::rollback::opened_elsewhere;
 
 /// Returns a cluster of three with a push that Node 3 has missed. Then these disks are wiped, and all nodes run again.
 fn after_wipes(wiped: &[u8]) -> Page {
-    let mut acts = vec![
-        (5, submit("create_queue 7")),
-        (8, Crash(NodeId(3))),
-        (9, submit("push 1 42")),
-    ];
+    let mut acts = vec![(5, submit("create_queue 7")), (8, Crash(NodeId(3))), (9, submit("push 1 42"))];
     acts.extend(wiped.iter().map(|id| (12, Wipe(NodeId(*id)))));
     acts.extend(members(3).into_iter().map(|id| (13, Start(id))));
     in_files(live_run(40, &acts).concat())
@@ -118,10 +114,7 @@ fn the_question_names_the_members_of_a_log_that_has_missed_a_change() {
     let text = "Members afterwards: Nodes 1, 2, 3. Not members afterwards: Nodes 4, 5.";
     assert!(joined.contains(text), "{joined}");
     let removed = question(&mut after_missed_change(make([3], Outside), &[1, 2]));
-    assert!(
-        removed.contains("Members afterwards: Nodes 1, 2, 3. Answered"),
-        "{removed}"
-    );
+    assert!(removed.contains("Members afterwards: Nodes 1, 2, 3. Answered"), "{removed}");
 }
 
 #[test]

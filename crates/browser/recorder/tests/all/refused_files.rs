@@ -14,9 +14,7 @@ fn a_notice_names_the_file_and_what_is_wrong_with_it() {
     ] {
         page.open(name, bytes.to_vec());
         let said = page.frame();
-        let [notice] = notices(&said)[..] else {
-            panic!("{said:?}")
-        };
+        let [notice] = notices(&said)[..] else { panic!("{said:?}") };
         assert!(notice.contains(name) && notice.contains(says), "{notice}");
         assert_eq!(shown(&said), None, "the present is shown as before");
     }

@@ -80,26 +80,16 @@ fn log_of_the_page(entries: u64) -> Vec<Entry<Command>> {
         let write = match sequence {
             1 => Write::CreateQueue { label: Label(7) },
             2 => Write::CreateQueue { label: Label(8) },
-            _ => Write::Push {
-                qid: QueueId(1),
-                item: sequence as i64 - 2,
-            },
+            _ => Write::Push { qid: QueueId(1), item: sequence as i64 - 2 },
         };
-        Payload::Command(Command::Write {
-            session: SessionId { index: 2, nonce },
-            sequence: Sequence(sequence),
-            write,
-        })
+        Payload::Command(Command::Write { session: SessionId { index: 2, nonce }, sequence: Sequence(sequence), write })
     };
     let payload = |index| match index {
         1 => Payload::NoOp,
         2 => Payload::Command(Command::OpenSession { nonce }),
         _ => write(index - 2),
     };
-    let entry = |index| Entry {
-        term: Term(1),
-        payload: payload(index),
-    };
+    let entry = |index| Entry { term: Term(1), payload: payload(index) };
     (1..=entries).map(entry).collect()
 }
 
@@ -136,10 +126,7 @@ fn runs_of_server_processes_of_release_e68f273_open() {
         assert_eq!(run.violations(), Vec::<String>::new());
         assert_eq!(run.hash(), run.kept_hash(), "{name}");
         let shown = opened(|page| page.open("run.ftq", saved(&name)));
-        assert_eq!(
-            shown.nodes.iter().map(|node| node.id).collect::<Vec<_>>(),
-            [1, 2, 3].map(NodeId)
-        );
+        assert_eq!(shown.nodes.iter().map(|node| node.id).collect::<Vec<_>>(), [1, 2, 3].map(NodeId));
         for node in &shown.nodes {
             let status = node.status.as_ref().unwrap();
             let state = json!({

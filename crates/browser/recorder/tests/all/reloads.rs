@@ -55,9 +55,7 @@ impl Browser {
             self.page.open_link(link);
         }
         self.page.recording.set_directory(Some(HOME.to_owned()));
-        self.page
-            .recording
-            .set_epoch_record(Ok(EpochRecord::default()), Vec::new());
+        self.page.recording.set_epoch_record(Ok(EpochRecord::default()), Vec::new());
         self.page.restore_earlier_runs(self.files.to_vec());
         self.finish();
     }
@@ -175,22 +173,14 @@ fn a_full_page_comes_back_and_says_how_many_runs_must_go() {
     let mut browser = Browser::new();
     browser.fill();
     assert_eq!(browser.texts().len(), 31);
-    let [near, full] = &browser.notices[..] else {
-        panic!("{:?}", browser.notices)
-    };
+    let [near, full] = &browser.notices[..] else { panic!("{:?}", browser.notices) };
     assert!(near.contains("close to the maximum of 32"));
-    assert!(
-        full.contains("There are 32 runs") && full.contains("Delete 1 "),
-        "{full}"
-    );
+    assert!(full.contains("There are 32 runs") && full.contains("Delete 1 "), "{full}");
     for _ in 0..sweep::size(2, 10) {
         browser.assert_reload_keeps_all();
         assert_eq!(browser.branch(LIVE), None);
         let full = &browser.notices[0];
-        assert!(
-            full.contains("There are 33 runs") && full.contains("Delete 2 "),
-            "{full}"
-        );
+        assert!(full.contains("There are 33 runs") && full.contains("Delete 2 "), "{full}");
         for _ in 0..2 {
             assert_eq!(browser.branch(LIVE), None);
             let branch = browser.runs().into_iter().find(|run| run.name.starts_with("text "));
@@ -228,10 +218,7 @@ fn whatever_a_person_has_added_comes_back_after_each_reload() {
                     4 | 5 => browser.note(run),
                     6 => browser.rename(run),
                     7 if run != LIVE => browser.wants(Request::Delete(run)),
-                    8 => browser.send(ToRecorder::OpenFile {
-                        name: "run.ftqr".to_owned(),
-                        bytes: file.clone(),
-                    }),
+                    8 => browser.send(ToRecorder::OpenFile { name: "run.ftqr".to_owned(), bytes: file.clone() }),
                     _ => browser.save(),
                 }
             }
@@ -321,9 +308,7 @@ fn runs_that_do_not_fit_stay_saved_and_return_when_there_is_room() {
         assert!(browser.texts().contains(&newest));
     }
     assert_eq!(all.len(), 63);
-    let [notice] = &browser.notices[..] else {
-        panic!("{:?}", browser.notices)
-    };
+    let [notice] = &browser.notices[..] else { panic!("{:?}", browser.notices) };
     assert!(notice.contains("stay saved") && !notice.contains("Delete"), "{notice}");
     let restored = browser.texts();
     assert!(restored.len() < all.len());
@@ -375,11 +360,7 @@ fn a_run_of_a_newer_build_stays_saved() {
     }
     browser.load();
     for _ in 0..3 {
-        assert!(
-            browser.notices[0].contains("cannot be restored"),
-            "{:?}",
-            browser.notices
-        );
+        assert!(browser.notices[0].contains("cannot be restored"), "{:?}", browser.notices);
         browser.branch(LIVE).unwrap();
         all.append(&mut browser.texts());
         browser.reload();
@@ -440,12 +421,7 @@ fn an_early_and_a_late_branch_are_saved_although_the_time_between_them_does_not_
     };
     // In the second list, two files have the instant of the second branch.
     for seconds in [&[1, 37][..], &[1, 30, 25, 37]] {
-        let whole = with_limit(usize::MAX, seconds)
-            .files
-            .iter()
-            .map(Vec::len)
-            .max()
-            .unwrap();
+        let whole = with_limit(usize::MAX, seconds).files.iter().map(Vec::len).max().unwrap();
         let mut browser = with_limit(whole * 3 / 4, seconds);
         browser.assert_reload_keeps_all();
         let branches = browser.runs().into_iter().filter(|run| run.name.starts_with("text"));

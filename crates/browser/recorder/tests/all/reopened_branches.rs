@@ -36,11 +36,7 @@ fn posted_with(storage: Durability) -> Vec<NodeSegment> {
     // A Worker reports a loss only when it starts.
     posted.retain(|posted| !matches!(posted.segment, TapeSegment::Down { .. }));
     for posted in &mut posted {
-        if let TapeSegment::Began {
-            origin: Origin::Disk { durability, .. },
-            ..
-        } = &mut posted.segment
-        {
+        if let TapeSegment::Began { origin: Origin::Disk { durability, .. }, .. } = &mut posted.segment {
             *durability = storage;
         }
     }

@@ -42,10 +42,7 @@ impl Watched<'_> {
 /// Selects an instant as a script does. Returns what is shown, and the refusal if there is one.
 fn look(page: &mut Page, us: u64) -> (Option<Shown>, Option<String>) {
     page.recording.take_out();
-    page.receive(ToRecorder::Ask {
-        number: 0,
-        question: Question::Look(Some(Instant(us))),
-    });
+    page.receive(ToRecorder::Ask { number: 0, question: Question::Look(Some(Instant(us))) });
     let said = page.frame();
     (shown(&said), refusal(&said))
 }
@@ -60,13 +57,8 @@ fn retained(page: &mut Page) -> String {
 #[ignore = "slow: cargo xtask test --only sweeps"]
 fn a_run_stays_within_its_memory_limit_and_the_page_says_what_was_dropped() {
     let scenario = busy_scenario(3, 150, 100);
-    let clock = || {
-        Clock::new(ClockSetting {
-            virtual_now: Instant(1_000_000),
-            rate: 0.0,
-            ..ClockSetting::starting_at(0.0)
-        })
-    };
+    let clock =
+        || Clock::new(ClockSetting { virtual_now: Instant(1_000_000), rate: 0.0, ..ClockSetting::starting_at(0.0) });
     let mut watched = Watched {
         world: World::new(&scenario).unwrap(),
         clients: Teller::default(),
@@ -77,20 +69,14 @@ fn a_run_stays_within_its_memory_limit_and_the_page_says_what_was_dropped() {
     watched.until(23);
     // Nothing was dropped yet.
     let said = retained(&mut watched.page);
-    assert!(
-        said.starts_with("recorded: 20 s, ") && said.ends_with(" of 5 MB"),
-        "{said}"
-    );
+    assert!(said.starts_with("recorded: 20 s, ") && said.ends_with(" of 5 MB"), "{said}");
     assert_eq!(watched.page.ask(Question::Timings)["kept"]["let_go"], false);
 
     // A branch starts at an available instant.
     let (early, _) = look(&mut watched.page, 15_000_000);
     let branch = watched.page.act(UserAction::Crash(NodeId(1)));
     let (end, _) = look(&mut watched.page, branch.end.0);
-    assert_eq!(
-        (early.unwrap().hash, branch.run),
-        (watched.whole.look(15_000_000).hash, RunId(1))
-    );
+    assert_eq!((early.unwrap().hash, branch.run), (watched.whole.look(15_000_000).hash, RunId(1)));
     watched.page.wants(Request::Show(LIVE));
     watched.page.wants(Request::LookAt(None));
 
@@ -112,15 +98,9 @@ fn a_run_stays_within_its_memory_limit_and_the_page_says_what_was_dropped() {
 
     // The page says so, and the whole run is still checked.
     let words = format!("recorded from {} s on, ", first.div_ceil(1_000_000));
-    assert!(
-        said.starts_with(&words) && said.ends_with("; older data was dropped"),
-        "{said}"
-    );
+    assert!(said.starts_with(&words) && said.ends_with("; older data was dropped"), "{said}");
     let told = watched.page.panel_text();
-    assert!(
-        told.contains("violation: None") && told.contains("calls_unjudged: None"),
-        "{told}"
-    );
+    assert!(told.contains("violation: None") && told.contains("calls_unjudged: None"), "{told}");
 
     // The earliest available instant can be shown, and is unchanged.
     let (oldest, refused) = look(&mut watched.page, first);
@@ -131,19 +111,13 @@ fn a_run_stays_within_its_memory_limit_and_the_page_says_what_was_dropped() {
     // An earlier instant is refused, and the shown one stays.
     let (other, refused) = look(&mut watched.page, first - 1_000);
     let refused = refused.unwrap();
-    assert!(
-        refused.contains("is no longer available") && other.is_none(),
-        "{refused}"
-    );
+    assert!(refused.contains("is no longer available") && other.is_none(), "{refused}");
     let said = watched.page.wants(Request::LookAt(Some(Instant(first - 1_000))));
     assert!(notices(&said)[0].contains("is no longer available"));
 
     // An export says where it starts.
     let said = watched.page.wants(Request::Export(ExportKind::JsonLines));
-    assert!(
-        notices(&said)[0].contains(&format!("starts at {:.3} s", first as f64 / 1e6)),
-        "{said:?}"
-    );
+    assert!(notices(&said)[0].contains(&format!("starts at {:.3} s", first as f64 / 1e6)), "{said:?}");
     let name = format!("ftqueue-live-from-{}s.jsonl", first.div_ceil(1_000_000));
     assert_eq!(files(&watched.page.files.take_parts())[0].0, name);
     assert_eq!(watched.page.ask(Question::Trace)["kept_from_us"], first);
@@ -168,9 +142,6 @@ fn a_run_stays_within_its_memory_limit_and_the_page_says_what_was_dropped() {
     let said = watched.page.frame();
     let now_first = watched.page.ask(Question::Timings)["kept"]["from_us"].as_u64().unwrap();
     assert!(now_first > first, "{now_first}");
-    assert!(
-        notices(&said).iter().any(|it| it.contains("is no longer available")),
-        "{said:?}"
-    );
+    assert!(notices(&said).iter().any(|it| it.contains("is no longer available")), "{said:?}");
     assert_eq!(shown(&said).unwrap().at, Instant(now_first));
 }

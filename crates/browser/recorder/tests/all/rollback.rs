@@ -22,10 +22,7 @@ use trace::tape::{NodeSegment, Tape};
 use trace::{ClientEvent, UserAction};
 
 pub(crate) const HOME: &str = "ftqueue/cluster-0-n3";
-const CUT: LinkSettings = LinkSettings {
-    cut: true,
-    ..LinkSettings::PERFECT
-};
+const CUT: LinkSettings = LinkSettings { cut: true, ..LinkSettings::PERFECT };
 
 /// Returns a page whose cluster has files, and whose Workers have posted these segments.
 pub(crate) fn in_files(posted: impl IntoIterator<Item = NodeSegment>) -> Page {
@@ -110,17 +107,7 @@ pub(crate) struct Resume {
 
 fn resumed(said: Vec<FromRecorder>) -> Option<Resume> {
     said.into_iter().find_map(|message| match message {
-        FromRecorder::Resume {
-            at,
-            epoch,
-            nodes,
-            requests,
-        } => Some(Resume {
-            at,
-            epoch,
-            nodes,
-            requests,
-        }),
+        FromRecorder::Resume { at, epoch, nodes, requests } => Some(Resume { at, epoch, nodes, requests }),
         _ => None,
     })
 }
@@ -145,12 +132,7 @@ pub(crate) fn undoes(page: &mut Page, boot: u32) -> Resume {
 }
 
 pub(crate) fn last_index(id: NodeId, log: &[u8], epoch: Epoch) -> LogIndex {
-    let identity = Identity {
-        node: id,
-        members: 3,
-        member_set: node::wal::MemberSet(0b1110),
-        epoch,
-    };
+    let identity = Identity { node: id, members: 3, member_set: node::wal::MemberSet(0b1110), epoch };
     let recovered = wal::recover(identity, [log, &[]]).unwrap_or_else(|damage| panic!("{id}: {damage}"));
     LogIndex(recovered.snapshot_index().0 + recovered.log.len() as u64)
 }
@@ -165,29 +147,16 @@ fn every_member_gets_a_log_of_the_new_epoch_also_one_that_is_down() {
     for (id, log) in &logs {
         let log = log.as_ref().unwrap();
         assert!(last_index(*id, log, Epoch(1)) > LogIndex(10));
-        let ours = Identity {
-            node: *id,
-            members: 3,
-            member_set: node::wal::MemberSet(0b1110),
-            epoch: Epoch(0),
-        };
-        assert!(
-            wal::recover(ours, [log, &[]]).is_err(),
-            "a node of the old epoch refuses it"
-        );
+        let ours = Identity { node: *id, members: 3, member_set: node::wal::MemberSet(0b1110), epoch: Epoch(0) };
+        assert!(wal::recover(ours, [log, &[]]).is_err(), "a node of the old epoch refuses it");
     }
     assert!(resumed(page.frame()).is_none(), "not before the record");
     page.recording.prepared(Ok(Vec::new()));
     assert_matches!(page.recording.take_out()[..], [.., FromRecorder::Stop { .. }]);
     stopped(&mut page, 1);
     let commands = page.recording.take_file_commands();
-    let [FileCommand::Commit { from, to, .. }] = commands[..] else {
-        panic!("{commands:?}")
-    };
-    assert_eq!(
-        (from.present, to.present, to.previous),
-        (Epoch(0), Epoch(1), Some(Epoch(0)))
-    );
+    let [FileCommand::Commit { from, to, .. }] = commands[..] else { panic!("{commands:?}") };
+    assert_eq!((from.present, to.present, to.previous), (Epoch(0), Epoch(1), Some(Epoch(0))));
     assert!(resumed(page.frame()).is_none(), "not before the record");
     page.committed(Ok(()));
     let Resume { epoch, nodes, .. } = resumed(page.recording.take_out()).unwrap();
@@ -277,14 +246,10 @@ fn the_live_cluster_continues_from_a_branch_with_the_disks_of_members_that_are_d
     let mut page = after_six_seconds();
     page.post([ended(3, 5_000_000)]);
     look(&mut page, 6_000_000);
-    page.act(UserAction::Submit(Operation::Write(Write::CreateQueue {
-        label: Label(99),
-    })));
+    page.act(UserAction::Submit(Operation::Write(Write::CreateQueue { label: Label(99) })));
     page.wants(Request::Confirm(ConfirmableAction::GoLive));
     let commands = page.recording.take_file_commands();
-    let [FileCommand::Prepare { logs, .. }] = &commands[..] else {
-        panic!("{commands:?}")
-    };
+    let [FileCommand::Prepare { logs, .. }] = &commands[..] else { panic!("{commands:?}") };
     let log = logs[2].1.as_ref();
     let log = log.expect("its log is known from the run that the branch leaves");
     assert!(last_index(NodeId(3), log, Epoch(1)) > LogIndex(10));
@@ -298,26 +263,14 @@ fn an_opened_run_starts_a_separate_cluster() {
     page.frame();
     look(&mut page, 3_000_000);
     let told = warning(&mut page, ConfirmableAction::GoLive);
-    assert!(
-        told.contains("A second cluster with 7 nodes will start beside your own"),
-        "{told}"
-    );
-    assert!(
-        page.recording.take_file_commands().is_empty(),
-        "it is said before it is done"
-    );
+    assert!(told.contains("A second cluster with 7 nodes will start beside your own"), "{told}");
+    assert!(page.recording.take_file_commands().is_empty(), "it is said before it is done");
     page.wants(Request::Confirm(ConfirmableAction::GoLive));
     let commands = page.recording.take_file_commands();
-    let [FileCommand::Begin { logs, title, .. }] = &commands[..] else {
-        panic!("{commands:?}")
-    };
+    let [FileCommand::Begin { logs, title, .. }] = &commands[..] else { panic!("{commands:?}") };
     assert_eq!((logs.len(), title.as_str()), (7, "seven.ftq"));
     page.recording.begun(Ok("beside-1-n7".to_owned()));
-    let open = FromRecorder::Open {
-        cluster: "beside-1-n7".to_owned(),
-        down: Vec::new(),
-        states: None,
-    };
+    let open = FromRecorder::Open { cluster: "beside-1-n7".to_owned(), down: Vec::new(), states: None };
     assert!(page.recording.take_out().contains(&open));
 }
 
@@ -376,10 +329,7 @@ fn the_page_says_what_a_rollback_undoes_and_can_undo_it() {
     }
     look(&mut page, 4_000_000);
     let text = warning(&mut page, ConfirmableAction::GoLive);
-    assert!(
-        text.contains("including 2 operations that were already answered"),
-        "{text}"
-    );
+    assert!(text.contains("including 2 operations that were already answered"), "{text}");
     // A write that was in a log at that instant stays, although it was acknowledged later.
     let write = written_last(&tape, Instant(4_000_000));
     pushes(&mut page, 4_010_000, Some(write));
@@ -399,47 +349,30 @@ fn the_page_says_what_a_rollback_undoes_and_can_undo_it() {
     goes_back(&mut page, 4_000_000);
     page.recording.take_file_commands();
     // Time continues from there, so the recorder is not behind.
-    let setting = ClockSetting {
-        virtual_now: Instant(4_000_000),
-        ..ClockSetting::starting_at(1.0)
-    };
+    let setting = ClockSetting { virtual_now: Instant(4_000_000), ..ClockSetting::starting_at(1.0) };
     page.receive(ToRecorder::Clock(setting));
     page.judge();
     page.frame();
     let told = page.panel_text();
-    assert!(
-        told.contains("violation: None") && told.contains("behind_seconds: None"),
-        "{told}"
-    );
+    assert!(told.contains("violation: None") && told.contains("behind_seconds: None"), "{told}");
     // The question before an undo also says what will be lost.
     pushes(&mut page, 4_100_000, None);
     let text = format!("{:?}", page.wants(Request::Ask(ConfirmableAction::UndoGoingBack)));
-    assert!(
-        text.contains("including 1 operation that was already answered"),
-        "{text}"
-    );
+    assert!(text.contains("including 1 operation that was already answered"), "{text}");
     assert!(text.contains("UndoGoingBack"), "{text}");
     // It includes answers that arrive while the question is open.
     pushes(&mut page, 4_100_000, None);
     let text = format!("{:?}", page.frame());
-    assert!(
-        text.contains("including 2 operations that were already answered"),
-        "{text}"
-    );
+    assert!(text.contains("including 2 operations that were already answered"), "{text}");
     page.wants(Request::Confirm(ConfirmableAction::UndoGoingBack));
     stopped(&mut page, 1);
     let commands = page.recording.take_file_commands();
-    let [FileCommand::Commit { to, .. }] = commands[..] else {
-        panic!("{commands:?}")
-    };
+    let [FileCommand::Commit { to, .. }] = commands[..] else { panic!("{commands:?}") };
     assert_eq!((to.present, to.last), (Epoch(0), Epoch(1)));
     page.committed(Ok(()));
     let Resume { epoch, nodes, .. } = resumed(page.recording.take_out()).unwrap();
     assert_eq!(epoch, Epoch(0));
-    assert!(
-        nodes.iter().all(|node| node.runs && node.from.is_none()),
-        "they start from their disks"
-    );
+    assert!(nodes.iter().all(|node| node.runs && node.from.is_none()), "they start from their disks");
 }
 
 /// Rolls the cluster back to 5 s, starts the members from these states, and returns the panel.
@@ -448,8 +381,7 @@ fn verdict_after_going_back(state_of: impl Fn(&Resumed) -> Vec<u8>) -> String {
     let step = goes_back(&mut page, 5_000_000);
     for node in &step.nodes {
         let origin = Origin::State(state_of(node));
-        page.recording
-            .add_segment(node.id, 2, TapeSegment::Began { origin, at: step.at });
+        page.recording.add_segment(node.id, 2, TapeSegment::Began { origin, at: step.at });
     }
     page.post([]);
     page.judge();
@@ -485,10 +417,7 @@ fn an_undo_restores_the_state_of_the_cluster() {
     goes_back(&mut page, 4_000_000);
     let nodes = undoes(&mut page, 1).nodes.into_iter();
     let stood: Vec<_> = nodes.map(|node| (node.runs, node.paused, node.cut)).collect();
-    assert_eq!(
-        stood,
-        [(true, false, vec![peer]), (true, true, vec![]), (false, false, vec![])]
-    );
+    assert_eq!(stood, [(true, false, vec![peer]), (true, true, vec![]), (false, false, vec![])]);
 }
 
 /// A Worker was started just before the rollback, and its inputs are not replayed yet. It still counts as running.
@@ -498,8 +427,7 @@ fn an_undo_starts_a_member_that_had_just_started() {
     page.post([ended(3, 6_000_000)]);
     let third = nodes_at(&tape(&posted(3, 6)), Instant(6_000_000)).swap_remove(2);
     let (origin, at) = (Origin::State(third.save()), Instant(6_010_000));
-    page.recording
-        .add_segment(NodeId(3), 2, TapeSegment::Began { origin, at });
+    page.recording.add_segment(NodeId(3), 2, TapeSegment::Began { origin, at });
     goes_back(&mut page, 4_000_000);
     assert!(undoes(&mut page, 1).nodes[2].runs);
 }
@@ -512,13 +440,7 @@ fn a_link_that_was_cut_while_its_sender_was_down_stays_cut() {
     let (hears, down) = (NodeId(2), NodeId(3));
     let (us, later) = (6_020_000, 6_040_000);
     let cut = [
-        (
-            us,
-            NodeInput::SetLink {
-                peer: down,
-                settings: CUT,
-            },
-        ),
+        (us, NodeInput::SetLink { peer: down, settings: CUT }),
         (us, NodeInput::SetInbound { peer: down, cut: true }),
         (later, NodeInput::Tick),
     ];
@@ -558,20 +480,14 @@ fn the_history_before_a_rollback_and_its_undo_stays_available() {
     assert_eq!(opened_elsewhere(&mut page).hash, before.hash);
     page.look(1_000_000);
     let text = warning(&mut page, ConfirmableAction::GoLive);
-    assert!(
-        text.contains("including 2 operations that were already answered"),
-        "{text}"
-    );
+    assert!(text.contains("including 2 operations that were already answered"), "{text}");
     let goes_on_at = undoes(&mut page, 2).at;
     assert!(goes_on_at >= Instant(6_000_000), "time does not go back there");
     let again = page.look(3_000_000);
     assert_eq!((again.run, again.hash), (LIVE, before.hash));
     assert_eq!(opened_elsewhere(&mut page).hash, before.hash);
     let text = warning(&mut page, ConfirmableAction::GoLive);
-    assert!(
-        text.contains("including 2 operations that were already answered"),
-        "{text}"
-    );
+    assert!(text.contains("including 2 operations that were already answered"), "{text}");
     // The undone live run is still available.
     page.wants(Request::LookAt(None));
     let stood = page.panel_text();
@@ -644,12 +560,7 @@ fn a_fault_that_lasts_across_a_rollback_ends_under_its_own_number() {
     assert!(told.len() == 3 && told[2].2 > 1, "{told:?}");
     undoes(&mut page, 1);
     crash(&mut page, 1, 20_000_000, false);
-    let again = [
-        began,
-        event(5_000_000, "ended", 1),
-        event(6_000_000, "began", 2),
-        event(20_000_000, "ended", 2),
-    ];
+    let again = [began, event(5_000_000, "ended", 1), event(6_000_000, "began", 2), event(20_000_000, "ended", 2)];
     assert_eq!(faults(&mut page), again);
 }
 
@@ -686,8 +597,7 @@ fn the_run_does_not_wait_for_members_that_stay_down() {
 fn goes_on(page: &mut Page, nodes: &[Resumed], boot: u32, us: u64) {
     for node in nodes.iter().filter(|node| node.runs) {
         let (origin, at) = (Origin::State(state_of(node)), Instant(us));
-        page.recording
-            .add_segment(node.id, boot, TapeSegment::Began { origin, at });
+        page.recording.add_segment(node.id, boot, TapeSegment::Began { origin, at });
         let goes_on = (us + 600_000, NodeInput::SetPaused(false));
         let passes = takes(node.id.0, [(us + 500_000, NodeInput::Tick), goes_on]);
         page.post([NodeSegment { boot, ..passes }]);

@@ -73,11 +73,7 @@ fn violated_only_without(page: &mut Page) -> &'static str {
 pub(crate) fn with_all_rules(page: &mut Page, until: Instant) -> RunId {
     settles(page);
     let shown = |page: &Page| runs(page).iter().find(|run| run.is_shown).unwrap().id;
-    let passage = Passage {
-        run: shown(page),
-        until,
-        ..Passage::default()
-    };
+    let passage = Passage { run: shown(page), until, ..Passage::default() };
     ask(page, &EpisodeRequest::Continue(passage, Change::AllRules));
     shown(page)
 }
@@ -85,10 +81,7 @@ pub(crate) fn with_all_rules(page: &mut Page, until: Instant) -> RunId {
 /// Returns the empty disks of three nodes that start with these rules.
 fn disks(rules: Rules) -> Vec<NodeSegment> {
     let disk = |id| {
-        let link = LinkSettings {
-            delay_us: 5_000,
-            ..LinkSettings::PERFECT
-        };
+        let link = LinkSettings { delay_us: 5_000, ..LinkSettings::PERFECT };
         let config = NodeConfig {
             options: Options::default(),
             raft: Config {
@@ -101,22 +94,11 @@ fn disks(rules: Rules) -> Vec<NodeSegment> {
             },
             boot: 0,
             epoch: node::Epoch::default(),
-            links: members(3)
-                .into_iter()
-                .filter(|peer| *peer != id)
-                .map(|peer| (peer, link))
-                .collect(),
+            links: members(3).into_iter().filter(|peer| *peer != id).map(|peer| (peer, link)).collect(),
         };
         let (node, _) = Node::boot(config, [&[], &[]], Instant(0), &mut NodeOutbox::default()).unwrap();
-        let segment = TapeSegment::Down {
-            at: Instant(0),
-            starts_as: Some(node.save()),
-        };
-        NodeSegment {
-            node: id,
-            boot: 0,
-            segment,
-        }
+        let segment = TapeSegment::Down { at: Instant(0), starts_as: Some(node.save()) };
+        NodeSegment { node: id, boot: 0, segment }
     };
     members(3).into_iter().map(disk).collect()
 }
@@ -126,16 +108,11 @@ fn live(seconds: u32, acts: &[(u64, UserAction)]) -> Page {
     let tape = tape_with(&members(3), disks(Rules::default()));
     let mut world = World::from_tape(&tape, Instant(0), Vec::new(), 1, None);
     let starts = members(3).into_iter().map(|id| (0, UserAction::Start(id)));
-    for (ms, act) in starts
-        .chain([(10, UserAction::FireTimer(NodeId(1)))])
-        .chain(acts.iter().cloned())
-    {
+    for (ms, act) in starts.chain([(10, UserAction::FireTimer(NodeId(1)))]).chain(acts.iter().cloned()) {
         world.run_until(Instant(ms * 1_000), |_| false).unwrap();
         world.act(&act).unwrap();
     }
-    world
-        .run_until(Instant(u64::from(seconds) * 1_000_000), |_| false)
-        .unwrap();
+    world.run_until(Instant(u64::from(seconds) * 1_000_000), |_| false).unwrap();
     let mut page = Page::new(3, seconds);
     page.post(world.take_segments());
     page
@@ -143,11 +120,7 @@ fn live(seconds: u32, acts: &[(u64, UserAction)]) -> Page {
 
 /// Returns the actions by which Node 2 forgets its vote.
 fn forgetting(rules: Rules) -> [(u64, UserAction); 3] {
-    [
-        (500, UserAction::SetRules(rules)),
-        (700, UserAction::Crash(NodeId(2))),
-        (800, UserAction::Start(NodeId(2))),
-    ]
+    [(500, UserAction::SetRules(rules)), (700, UserAction::Crash(NodeId(2))), (800, UserAction::Start(NodeId(2)))]
 }
 
 /// Returns the actions by which Node 1 votes for Node 2, restarts, and is asked by Node 3 in the same term.
@@ -155,10 +128,7 @@ fn two_candidates(rules: Rules) -> [(u64, UserAction); 8] {
     let cut = |to| UserAction::SetLink {
         from: NodeId(2),
         to: NodeId(to),
-        settings: LinkSettings {
-            cut: true,
-            ..LinkSettings::PERFECT
-        },
+        settings: LinkSettings { cut: true, ..LinkSettings::PERFECT },
     };
     [
         // With the extensions, nobody votes while the leader lives.
@@ -185,26 +155,15 @@ fn branched(acts: impl IntoIterator<Item = (u64, UserAction)>) -> Page {
 
 #[test]
 fn the_label_goes_wherever_the_run_goes() {
-    let mut page = branched([
-        (500, UserAction::SetRules(forgetful())),
-        (600, UserAction::SetRules(Rules::default())),
-    ]);
-    assert_eq!(
-        runs(&page).iter().map(|run| run.is_ablated).collect::<Vec<_>>(),
-        [false, true, true]
-    );
+    let mut page = branched([(500, UserAction::SetRules(forgetful())), (600, UserAction::SetRules(Rules::default()))]);
+    assert_eq!(runs(&page).iter().map(|run| run.is_ablated).collect::<Vec<_>>(), [false, true, true]);
     assert_eq!(ablation(&page).rules, Rules::default());
     page.look(550_000);
     assert_eq!(ablation(&page).rules, forgetful());
     for kind in [ExportKind::Svg, ExportKind::JsonLines, ExportKind::Chrome] {
         assert!(page.make_text(kind).contains(LABEL), "{kind:?}");
     }
-    for kind in [
-        ExportKind::Svg,
-        ExportKind::Shiviz,
-        ExportKind::History,
-        ExportKind::File,
-    ] {
+    for kind in [ExportKind::Svg, ExportKind::Shiviz, ExportKind::History, ExportKind::File] {
         page.wants(Request::Export(kind));
         let (name, _) = files(&page.files.take_parts()).remove(0);
         assert!(name.starts_with("ftqueue-branch-2-ablated."), "{name}");
@@ -217,13 +176,7 @@ fn the_label_goes_wherever_the_run_goes() {
 
 #[test]
 fn a_link_is_labelled_although_it_starts_after_the_rule_is_on_again() {
-    let mut page = live(
-        62,
-        &[
-            (500, UserAction::SetRules(forgetful())),
-            (600, UserAction::SetRules(Rules::default())),
-        ],
-    );
+    let mut page = live(62, &[(500, UserAction::SetRules(forgetful())), (600, UserAction::SetRules(Rules::default()))]);
     page.look(61_500_000);
     let mut other = Page::after(1);
     other.open_link(&page.make_text(ExportKind::Link));
@@ -262,9 +215,7 @@ fn actions_of_one_click_share_an_instant_before_their_violation_is_shown() {
 
 #[test]
 fn the_rule_that_matters_is_found_among_several() {
-    let rules = forgetful()
-        .with(Rule::CommitOwnTermOnly, false)
-        .with(Rule::ApplyBeforeRead, false);
+    let rules = forgetful().with(Rule::CommitOwnTermOnly, false).with(Rule::ApplyBeforeRead, false);
     for mut page in [branched(two_candidates(rules)), live(2, &forgetting(rules))] {
         settles(&mut page);
         assert_eq!(ablation(&page).finding.as_deref(), Some(FINDING));
@@ -277,14 +228,8 @@ fn a_chain_of_branches_is_repeated_with_all_rules() {
     assert_eq!(violated_only_without(&mut page), "Acknowledged is Durable");
     assert_eq!(with_all_rules(&mut page, Instant(2_000_000)), RunId(8));
     let leaders = [4, 8].map(|run| {
-        let nodes = page
-            .look_in(run, 560_000)
-            .nodes
-            .into_iter()
-            .filter_map(|node| node.status);
-        nodes
-            .filter(|status| status.role == Role::Leader && status.term.0 == 2)
-            .count()
+        let nodes = page.look_in(run, 560_000).nodes.into_iter().filter_map(|node| node.status);
+        nodes.filter(|status| status.role == Role::Leader && status.term.0 == 2).count()
     });
     assert_eq!(leaders, [2, 1]);
 }
@@ -294,13 +239,8 @@ fn without_a_rule_that_plays_no_part_both_runs_are_the_same() {
     let acts = forgetting(Rules::without(Rule::IgnoreOldSnapshot));
     let mut page = branched(acts.into_iter().chain([(900, UserAction::Crash(NodeId(1)))]));
     let twin = with_all_rules(&mut page, Instant(2_500_000));
-    let [without, with] = [4, twin.0].map(|run| {
-        page.look_in(run, 2_500_000)
-            .nodes
-            .into_iter()
-            .map(|node| node.status.unwrap())
-            .collect::<Vec<_>>()
-    });
+    let [without, with] = [4, twin.0]
+        .map(|run| page.look_in(run, 2_500_000).nodes.into_iter().map(|node| node.status.unwrap()).collect::<Vec<_>>());
     assert!(with[1..].iter().any(|status| status.role == Role::Leader));
     assert_eq!(without, with);
 }
@@ -338,17 +278,7 @@ fn a_scenario_is_labelled_and_repeated() {
 #[test]
 fn a_run_of_single_moves_opens_at_its_violation_and_is_repeated() {
     let [one, two, three] = [1, 2, 3].map(NodeId);
-    let asks = |from| {
-        [
-            Move::FireTimer(from),
-            Move::Flush(from),
-            Move::Deliver {
-                from,
-                to: three,
-                number: 0,
-            },
-        ]
-    };
+    let asks = |from| [Move::FireTimer(from), Move::Flush(from), Move::Deliver { from, to: three, number: 0 }];
     let take_over = Move::TakeOver(Rules::without(Rule::VoteOnce), EmptyDisk::Wiped);
     let moves = [&[take_over][..], &asks(one), &asks(two)].concat();
     let mut scenario = scenario(3, 1);
@@ -359,10 +289,7 @@ fn a_run_of_single_moves_opens_at_its_violation_and_is_repeated() {
     page.open("failure.ftq", file::write(&scenario).unwrap());
     assert_eq!(shown(&page.frame()).unwrap().at, Instant(140_000));
     let finding = ablation(&page).finding.unwrap();
-    assert!(
-        finding.contains("Raft §5.2") && finding.contains("would have prevented"),
-        "{finding}"
-    );
+    assert!(finding.contains("Raft §5.2") && finding.contains("would have prevented"), "{finding}");
     assert_eq!(violated_only_without(&mut page), "One Vote a Term");
 }
 
@@ -371,10 +298,9 @@ fn a_rollback_and_its_undo_restore_rules_and_label() {
     let mut page = live(1, &[(500, UserAction::SetRules(forgetful()))]);
     page.recording.set_directory(None);
     page.look(400_000);
-    for (action, rules) in [
-        (ConfirmableAction::GoLive, Rules::default()),
-        (ConfirmableAction::UndoGoingBack, forgetful()),
-    ] {
+    for (action, rules) in
+        [(ConfirmableAction::GoLive, Rules::default()), (ConfirmableAction::UndoGoingBack, forgetful())]
+    {
         page.wants(Request::Confirm(action));
         page.receive(ToRecorder::Stopped { boots: Vec::new() });
         let resumed = page.frame().into_iter().find_map(|message| match message {
@@ -382,10 +308,7 @@ fn a_rollback_and_its_undo_restore_rules_and_label() {
             _ => None,
         });
         assert_eq!(resumed, Some(rules));
-        assert_eq!(
-            (runs(&page)[0].id, runs(&page)[0].is_ablated),
-            (LIVE, rules != Rules::default())
-        );
+        assert_eq!((runs(&page)[0].id, runs(&page)[0].is_ablated), (LIVE, rules != Rules::default()));
     }
 }
 
@@ -402,25 +325,15 @@ fn any_rules_can_change_at_any_time() {
             let [node, to] = [(); 2].map(|()| NodeId(1 + below(3) as u8));
             let act = match below(9) {
                 0 => UserAction::SetRules(
-                    Rule::ALL
-                        .iter()
-                        .fold(Rules::default(), |rules, rule| rules.with(*rule, below(2) == 0)),
+                    Rule::ALL.iter().fold(Rules::default(), |rules, rule| rules.with(*rule, below(2) == 0)),
                 ),
                 1 if below(2) == 0 => UserAction::SetRules(Rules::default()),
                 1 => UserAction::Crash(node),
                 2 | 3 => UserAction::Start(node),
                 4 => UserAction::FireTimer(node),
                 5 if to != node => {
-                    let settings = LinkSettings {
-                        cut: below(2) == 0,
-                        delay_us: 9_000,
-                        ..LinkSettings::PERFECT
-                    };
-                    UserAction::SetLink {
-                        from: node,
-                        to,
-                        settings,
-                    }
+                    let settings = LinkSettings { cut: below(2) == 0, delay_us: 9_000, ..LinkSettings::PERFECT };
+                    UserAction::SetLink { from: node, to, settings }
                 }
                 6 => UserAction::Submit("qsize 1".parse().unwrap()),
                 _ => UserAction::Submit(format!("create_queue {step}").parse().unwrap()),

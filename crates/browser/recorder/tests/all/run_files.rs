@@ -50,10 +50,7 @@ fn the_exported_test_passes_whenever_it_is_exported() {
     assert_ne!(files[0], files[1], "the run has continued");
     // The test depends only on its file.
     assert_eq!(before, after);
-    assert!(
-        after.starts_with("//!") && after.contains("include_bytes!(\"ftqueue-live.ftqr\")"),
-        "{after}"
-    );
+    assert!(after.starts_with("//!") && after.contains("include_bytes!(\"ftqueue-live.ftqr\")"), "{after}");
     assert!(after.contains("assert_eq!(run.hash(), run.kept_hash()"), "{after}");
     for file in files {
         let run = ReplayedRun::of(&file).unwrap();
@@ -79,26 +76,14 @@ fn falsified(file: &[u8], build: &str) -> Vec<u8> {
 #[test]
 fn a_notice_says_that_another_state_was_rebuilt_than_the_saved_one() {
     let file = page_of(3).make(ExportKind::File);
-    let own = if BUILD == "unknown" {
-        "does not say which build"
-    } else {
-        "this very build"
-    };
-    for (build, says) in [
-        ("c0ffee", "comes from build c0ffee"),
-        ("unknown", "does not say which build"),
-        (BUILD, own),
-    ] {
+    let own = if BUILD == "unknown" { "does not say which build" } else { "this very build" };
+    for (build, says) in [("c0ffee", "comes from build c0ffee"), ("unknown", "does not say which build"), (BUILD, own)]
+    {
         let mut reader = page_of(5);
         reader.open("run.ftqr", falsified(&file, build));
         let said = reader.frame();
-        let [notice] = notices(&said)[..] else {
-            panic!("{said:?}")
-        };
-        assert!(
-            notice.contains(says) && notice.contains("what you see can differ from what was saved"),
-            "{notice}"
-        );
+        let [notice] = notices(&said)[..] else { panic!("{said:?}") };
+        assert!(notice.contains(says) && notice.contains("what you see can differ from what was saved"), "{notice}");
         assert!(shown(&said).is_some(), "it is shown all the same");
     }
 }
@@ -110,10 +95,7 @@ fn a_link_that_went_through_a_chat_opens_on_what_was_sent() {
     let link = page.make_text(ExportKind::Link);
     assert!(link.ends_with(|letter: char| letter.is_ascii_alphanumeric()));
     let (half, rest) = link.split_at(link.len() / 2);
-    for sent in [
-        format!("{half}\n{rest}).”"),
-        link.replace('-', "%2D").replace('_', "%5F") + ".",
-    ] {
+    for sent in [format!("{half}\n{rest}).”"), link.replace('-', "%2D").replace('_', "%5F") + "."] {
         let mut reader = page_of(5);
         reader.open_link(&sent);
         let said = reader.frame();
@@ -121,10 +103,9 @@ fn a_link_that_went_through_a_chat_opens_on_what_was_sent() {
         assert_eq!(shown(&said).unwrap().hash, hash);
     }
     let mut reader = page_of(5);
-    for (link, why) in [
-        (&link[..link.len() - 40], "its end is missing"),
-        (&"A".repeat(200_000), "longer than any link"),
-    ] {
+    for (link, why) in
+        [(&link[..link.len() - 40], "its end is missing"), (&"A".repeat(200_000), "longer than any link")]
+    {
         reader.open_link(link);
         let said = reader.frame();
         assert!(notices(&said)[0].contains(why), "{said:?}");
@@ -146,11 +127,7 @@ fn pictures_of_the_present_the_past_and_a_branch_have_a_background() {
     let picture = |page: &mut Page| {
         let svg = page.make_text(ExportKind::Svg);
         assert!(svg.starts_with("<svg"), "{svg:.400}");
-        assert_eq!(
-            svg.lines().nth(1),
-            Some(background.as_str()),
-            "the background comes first"
-        );
+        assert_eq!(svg.lines().nth(1), Some(background.as_str()), "the background comes first");
         // The host paints a PNG with the same function. It gets each request once.
         page.receive(ToRecorder::Do(Request::Export(ExportKind::Png)));
         assert!(page.files.take_wanted_png().is_some() && page.files.take_wanted_png().is_none());
@@ -163,11 +140,7 @@ fn pictures_of_the_present_the_past_and_a_branch_have_a_background() {
     let branch = picture(&mut page);
     assert!(!past.contains(">2.000 s<"), "the playhead has no flag");
     for picture in [present, past.clone()] {
-        assert_eq!(
-            picture.matches("fill=\"#0d1117\" fill-opacity=\"0.45\"").count(),
-            0,
-            "nothing is pale"
-        );
+        assert_eq!(picture.matches("fill=\"#0d1117\" fill-opacity=\"0.45\"").count(), 0, "nothing is pale");
     }
     assert_ne!(past, branch, "the branch is drawn");
 }
@@ -197,11 +170,5 @@ fn the_receiver_of_a_link_sees_what_its_sender_saw() {
     for seen in ["Node 9 crashed", "term 1 · Node"] {
         assert_eq!((there.1.contains(seen), here.1.contains(seen)), (true, true), "{seen}");
     }
-    assert!(
-        reader
-            .panel_text()
-            .contains("Comparison(Some(Comparison { run: RunId(1)"),
-        "{}",
-        reader.panel_text()
-    );
+    assert!(reader.panel_text().contains("Comparison(Some(Comparison { run: RunId(1)"), "{}", reader.panel_text());
 }

@@ -11,11 +11,7 @@ use trace::tape::{NodeSegment, TAPE_BYTES_MAX, TapeSegment};
 #[test]
 fn a_part_in_which_a_node_starts_is_safe_in_any_order_of_its_members() {
     let [one, two, three] = [1, 2, 3].map(NodeId);
-    let actions = [
-        (3, UserAction::Crash(one)),
-        (3, UserAction::Crash(two)),
-        (12, UserAction::Start(two)),
-    ];
+    let actions = [(3, UserAction::Crash(one)), (3, UserAction::Crash(two)), (12, UserAction::Start(two))];
     for seed in 0..sweep::size(2, 20) {
         let mut whole = CheckedRun::new(&members(3), TAPE_BYTES_MAX);
         let feed = |run: &mut CheckedRun, segments: Vec<NodeSegment>| {

@@ -11,10 +11,7 @@ use trace::tape::{NodeSegment, TapeSegment};
 use crate::members::make;
 
 fn record(run: &mut ServerRun, segments: Vec<NodeSegment>) {
-    for segment in segments
-        .iter()
-        .filter(|segment| matches!(segment.segment, TapeSegment::Began { .. }))
-    {
+    for segment in segments.iter().filter(|segment| matches!(segment.segment, TapeSegment::Began { .. })) {
         run.starts(segment.node, segment.boot);
     }
     for NodeSegment { node, boot, segment } in segments {
@@ -80,10 +77,7 @@ fn the_file_shows_a_violation() {
     });
     let found = found.expect("the simulator finds a violation").to_string();
     assert_eq!(run.violation().map(|(_, text)| text).as_ref(), Some(&found));
-    assert_eq!(
-        ReplayedRun::of(&run.file().unwrap().concat()).unwrap().violations(),
-        [found]
-    );
+    assert_eq!(ReplayedRun::of(&run.file().unwrap().concat()).unwrap().violations(), [found]);
 }
 
 #[test]

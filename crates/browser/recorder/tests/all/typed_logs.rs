@@ -30,10 +30,7 @@ fn run(page: &mut Page, text: &str, wanted: LogsRun) -> Shown {
 /// Checks that the shown run is judged safe, and that its link shows the same state.
 fn assert_safe_and_linked(page: &mut Page, hash: u64) {
     let verdict = part!(page, Verdict);
-    assert_eq!(
-        (verdict.violation, verdict.wrong_step, verdict.unjudged),
-        (None, None, None)
-    );
+    assert_eq!((verdict.violation, verdict.wrong_step, verdict.unjudged), (None, None, None));
     assert_eq!(verdict.calls_unjudged, None);
     assert!(!page.make_text(ExportKind::Svg).contains("not judged"));
     let mut reader = Page::new(3, 0);
@@ -49,11 +46,7 @@ fn in_a_run_from_figure_7_exactly_a_c_and_d_win_if_they_stand_first() {
         let start = run(&mut page, FIGURE_7, LogsRun::Start(Some(row)));
         assert_eq!(start.at.0, 0);
         let later = page.look(100_000);
-        assert_eq!(
-            later.nodes[row].status.as_ref().unwrap().role == Role::Leader,
-            wins,
-            "row {row}"
-        );
+        assert_eq!(later.nodes[row].status.as_ref().unwrap().role == Role::Leader, wins, "row {row}");
         assert!(!later.nodes[0].runs);
         let hash = page.look(2_000_000).hash;
         assert_safe_and_linked(&mut page, hash);
@@ -88,17 +81,9 @@ fn the_way_to_the_logs_ends_with_what_was_typed_also_in_a_link() {
     let last = page.look(end.0);
     let nodes = last.nodes.iter().map(|node| {
         let status = node.status.as_ref().unwrap();
-        (
-            node.runs,
-            status.term.0,
-            status.voted_for.map(|id| id.0),
-            status.commit_index.0,
-        )
+        (node.runs, status.term.0, status.voted_for.map(|id| id.0), status.commit_index.0)
     });
-    assert_eq!(
-        Vec::from_iter(nodes),
-        [(true, 3, Some(1), 2), (true, 3, Some(2), 1), (false, 3, None, 0)]
-    );
+    assert_eq!(Vec::from_iter(nodes), [(true, 3, Some(1), 2), (true, 3, Some(2), 1), (false, 3, None, 0)]);
     assert_safe_and_linked(&mut page, last.hash);
 }
 
@@ -152,11 +137,7 @@ fn every_sentence_about_logs_is_translated() {
             Answer::Bytes(bytes) => {
                 let report: LogsReport = codec::decode(&bytes).unwrap();
                 let ballots = report.candidates.into_iter().flat_map(|it| it.ballots);
-                ballots
-                    .map(|(_, why)| why)
-                    .chain(report.notes)
-                    .chain([report.why])
-                    .collect()
+                ballots.map(|(_, why)| why).chain(report.notes).chain([report.why]).collect()
             }
             Answer::Refused(why) => vec![why],
             other => panic!("{other:?}"),

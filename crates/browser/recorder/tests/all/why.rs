@@ -39,11 +39,7 @@ fn topics(oracle: &Oracle, id: NodeId, at: Instant) -> Vec<Topic> {
     ];
     let leader = oracle.nodes(at).find(|node| node.view().role == Role::Leader);
     topics.push(Topic::NextIndex(leader.map_or(NodeId(1), |node| node.view().id), id));
-    for index in oracle
-        .nodes(at)
-        .map(|node| node.view().last_index())
-        .collect::<BTreeSet<_>>()
-    {
+    for index in oracle.nodes(at).map(|node| node.view().last_index()).collect::<BTreeSet<_>>() {
         let index = index.max(LogIndex(1));
         topics.extend([
             Topic::Entry(id, index),
@@ -53,11 +49,7 @@ fn topics(oracle: &Oracle, id: NodeId, at: Instant) -> Vec<Topic> {
             Topic::Committed(None, index),
         ]);
     }
-    topics.extend(
-        oracle
-            .last_pushes(at)
-            .map(|(queue, item)| Topic::Item(id, Some(queue), item)),
-    );
+    topics.extend(oracle.last_pushes(at).map(|(queue, item)| Topic::Item(id, Some(queue), item)));
     let push = |(qid, item)| ftqueue::Operation::Write(ftqueue::Write::Push { qid, item });
     topics.extend(oracle.last_pushes(at).map(push).map(Topic::Detour));
     topics
@@ -108,17 +100,13 @@ fn check_claims(scenarios: impl Iterator<Item = Scenario>, kinds_min: usize) {
         let instants: Vec<Instant> = (1..=20).map(|step| Instant(step * 293_000)).collect();
         let asked_about = Oracle::of(&scenario, instants.iter().copied());
         let mut said: Vec<(Topic, Instant, Reasons)> = Vec::new();
-        for (at, id) in instants
-            .into_iter()
-            .zip(members(scenario.settings.nodes).into_iter().cycle())
-        {
+        for (at, id) in instants.into_iter().zip(members(scenario.settings.nodes).into_iter().cycle()) {
             for topic in topics(&asked_about, id, at) {
                 match reasons(&recording, &topic, at) {
                     Ok(reasons) => said.push((topic, at, reasons)),
-                    Err(why) => assert!(
-                        matches!(topic, Topic::Call(..) | Topic::Detour(_)) || why.contains("no node"),
-                        "{why}"
-                    ),
+                    Err(why) => {
+                        assert!(matches!(topic, Topic::Call(..) | Topic::Detour(_)) || why.contains("no node"), "{why}")
+                    }
                 }
             }
         }
@@ -132,20 +120,13 @@ fn check_claims(scenarios: impl Iterator<Item = Scenario>, kinds_min: usize) {
                 assert_eq!(reasons.parts.iter().map(|(_, part)| part.0).sum::<u64>(), took.0);
             }
             // One example is enough of answers that begin alike.
-            let is_new = reasons
-                .links
-                .iter()
-                .filter(|link| kinds.insert(kind(&link.claim)))
-                .count()
-                > 0;
+            let is_new = reasons.links.iter().filter(|link| kinds.insert(kind(&link.claim))).count() > 0;
             if is_new || at.0 == 293_000 * 7 {
                 let texts = texts(explain(&recording, &topic.to_string(), Some(*at)).unwrap());
                 // The Rust of an edit has no translation.
                 let words = |text: &str| text.split_inclusive("edited").next().unwrap_or_default().to_owned();
                 let is_code = |text: &str| text.contains("edited: ");
-                let texts = texts
-                    .into_iter()
-                    .map(|text| if is_code(&text) { words(&text) } else { text });
+                let texts = texts.into_iter().map(|text| if is_code(&text) { words(&text) } else { text });
                 untranslated.extend(texts.filter(|text| !translator.translate(text).is_complete));
             }
         }
@@ -172,25 +153,12 @@ fn the_previous_and_the_next_change_are_changes_with_none_in_between() {
     let recording = open_recording(sim::file::write(&scenario).unwrap()).unwrap();
     let title = |question: &str, at: Instant| explain(&recording, question, Some(at)).unwrap().title;
     let mut changes = 0;
-    for question in [
-        "role of node 1",
-        "node 2 leads",
-        "term of node 2",
-        "vote of node 3",
-        "entry 9 on node 1",
-    ] {
+    for question in ["role of node 1", "node 2 leads", "term of node 2", "vote of node 3", "entry 9 on node 1"] {
         for at in (1..=5).map(|second| Instant(second * 1_000_000)) {
             let explanation = explain(&recording, question, Some(at)).unwrap();
-            for change in [explanation.previous_change, explanation.next_change]
-                .into_iter()
-                .flatten()
-            {
+            for change in [explanation.previous_change, explanation.next_change].into_iter().flatten() {
                 let before = Instant(change.0 - 1);
-                assert_ne!(
-                    title(question, before),
-                    title(question, change),
-                    "{question} at {change}"
-                );
+                assert_ne!(title(question, before), title(question, change), "{question} at {change}");
                 let nearer = if change < at { change } else { before };
                 assert_eq!(title(question, nearer), explanation.title, "{question} at {change}");
                 changes += 1;
@@ -225,28 +193,14 @@ fn a_commit_index_leads_through_a_heartbeat_back_to_the_crash_also_in_a_link() {
     page.act(UserAction::Crash(old));
     let shown = page.look(3_400_000);
     let follows = |status: &node::protocol::Status| status.role == Role::Follower;
-    let follower = shown
-        .nodes
-        .iter()
-        .find(|it| it.runs && it.status.as_ref().is_some_and(follows));
+    let follower = shown.nodes.iter().find(|it| it.runs && it.status.as_ref().is_some_and(follows));
     let question = format!("commit index of {}", follower.unwrap().id);
 
     let links = chain(&page.recording, &question, shown.at);
-    let expected = [
-        "Learned",
-        "Committed",
-        "AddedNoOp",
-        "Won",
-        "WonPreVote",
-        "TimedOut",
-        "Crashed",
-    ];
+    let expected = ["Learned", "Committed", "AddedNoOp", "Won", "WonPreVote", "TimedOut", "Crashed"];
     assert_eq!(kinds(&links), expected);
     assert!(links[0].to_string().starts_with("A heartbeat of Node"), "{}", links[0]);
-    assert_eq!(
-        (&links[6].claim, links[6].at),
-        (&Claim::Crashed(old), Instant(1_500_000))
-    );
+    assert_eq!((&links[6].claim, links[6].at), (&Claim::Crashed(old), Instant(1_500_000)));
     assert!(links.is_sorted_by(|later, earlier| later.at >= earlier.at));
 
     let opened = open_recording(page.make(ExportKind::File)).unwrap();
@@ -254,14 +208,9 @@ fn a_commit_index_leads_through_a_heartbeat_back_to_the_crash_also_in_a_link() {
 
     let question = Question::Why(question, false);
     page.receive(ToRecorder::Ask { number: 0, question });
-    let Answer::Bytes(bytes) = answers(&page.frame()).remove(0).1 else {
-        panic!()
-    };
+    let Answer::Bytes(bytes) = answers(&page.frame()).remove(0).1 else { panic!() };
     let explanation: Explanation = codec::decode(&bytes).unwrap();
-    assert_eq!(
-        (explanation.previous_change, explanation.next_change),
-        (Some(links[0].at), None)
-    );
+    assert_eq!((explanation.previous_change, explanation.next_change), (Some(links[0].at), None));
 }
 
 #[test]
@@ -269,29 +218,18 @@ fn a_call_during_an_election_has_spent_its_time_waiting_for_a_leader() {
     let (mut page, old) = quiet_cluster();
     page.act(UserAction::Crash(old));
     let at = page.act(UserAction::Submit("create_queue 99".parse().unwrap())).at;
-    let early = chain(
-        &page.recording,
-        "unanswered call: create_queue 99",
-        at + Duration::from_millis(20),
-    );
+    let early = chain(&page.recording, "unanswered call: create_queue 99", at + Duration::from_millis(20));
     assert_eq!(kinds(&early)[..2], ["Waits", "NoLeader"]);
     assert!(early.iter().any(|link| link.claim == Claim::Crashed(old)), "{early:?}");
 
     let Reasons { links, parts } =
         reasons(&page.recording, &"slowest call: create_queue 99".parse().unwrap(), at).unwrap();
-    assert!(
-        matches!(links[0].claim, Claim::Took(_, _, Phase::NoLeader)),
-        "{links:?}"
-    );
+    assert!(matches!(links[0].claim, Claim::Took(_, _, Phase::NoLeader)), "{links:?}");
     let phases: Vec<Phase> = parts.iter().map(|(phase, _)| *phase).collect();
     for phase in [Phase::Session, Phase::Network, Phase::Flush] {
         assert!(phases.contains(&phase), "{parts:?}");
     }
-    let elected = links
-        .iter()
-        .find(|link| matches!(link.claim, Claim::Won(..)))
-        .unwrap()
-        .at;
+    let elected = links.iter().find(|link| matches!(link.claim, Claim::Won(..))).unwrap().at;
     assert_eq!(parts[0], (Phase::NoLeader, elected.since(at)));
 }
 
@@ -301,26 +239,15 @@ fn what_does_not_happen_leads_to_the_faults_in_its_way() {
     let others: Vec<NodeId> = members(5).into_iter().filter(|id| *id != leader).collect();
     page.act(UserAction::Crash(others[0]));
     page.act(UserAction::SetPaused(others[1], true));
-    let settings = netem::LinkSettings {
-        cut: true,
-        ..Default::default()
-    };
+    let settings = netem::LinkSettings { cut: true, ..Default::default() };
     let (from, to) = (leader, others[2]);
     page.act(UserAction::SetLink { from, to, settings });
     let operation = "create_queue 99".parse().unwrap();
     page.act(UserAction::Simulate(trace::SimulatedFault::SubmitTo(leader, operation)));
     let shown = page.look(1_600_000);
-    let last = shown.nodes[usize::from(leader.0) - 1]
-        .status
-        .as_ref()
-        .unwrap()
-        .last_index;
+    let last = shown.nodes[usize::from(leader.0) - 1].status.as_ref().unwrap().last_index;
 
-    let faults = [
-        Claim::Crashed(others[0]),
-        Claim::Paused(others[1]),
-        Claim::LinkCut(leader, others[2]),
-    ];
+    let faults = [Claim::Crashed(others[0]), Claim::Paused(others[1]), Claim::LinkCut(leader, others[2])];
     let links = chain(&page.recording, &format!("entry {last} is not committed"), shown.at);
     assert!(
         matches!(&links[0].claim, Claim::LacksCopies(_, _, tally) if (tally.count, tally.all) == (2, 5)),
@@ -330,17 +257,11 @@ fn what_does_not_happen_leads_to_the_faults_in_its_way() {
     assert_eq!(found, faults.clone().map(|fault| (fault, 1_500_000)));
 
     let links = chain(&page.recording, &format!("entry {last} on {}", others[2]), shown.at);
-    assert_eq!(
-        [&links[0].claim, &links[1].claim],
-        [&Claim::LacksEntry(others[2], last, leader), &faults[2]]
-    );
+    assert_eq!([&links[0].claim, &links[1].claim], [&Claim::LacksEntry(others[2], last, leader), &faults[2]]);
     let links = chain(&page.recording, &format!("why does {} not lead?", others[3]), shown.at);
     assert_eq!(kinds(&links)[..2], ["HasLeader", "Election"]);
     page.wants(Request::Show(page_protocol::LIVE));
-    assert_eq!(
-        kinds(&chain(&page.recording, &format!("role of {}", others[0]), shown.at))[0],
-        "Follows"
-    );
+    assert_eq!(kinds(&chain(&page.recording, &format!("role of {}", others[0]), shown.at))[0], "Follows");
 }
 
 #[test]
@@ -353,11 +274,7 @@ fn a_paused_node_is_missing_from_the_majority_as_in_the_headline() {
     let at = page.look(1_600_000).at;
     let links = chain(&page.recording, "state of the cluster", at);
     assert!(links[0].to_string().starts_with("2 of 5 is no majority."), "{links:?}");
-    for fault in [
-        Claim::Crashed(leader),
-        Claim::Crashed(others[0]),
-        Claim::Paused(others[1]),
-    ] {
+    for fault in [Claim::Crashed(leader), Claim::Crashed(others[0]), Claim::Paused(others[1])] {
         assert!(links.iter().any(|link| link.claim == fault), "{links:?}");
     }
 }
@@ -374,10 +291,7 @@ fn a_paused_leader_is_out_of_reach_and_then_replaced() {
 
 #[test]
 fn a_question_is_understood_however_it_is_put() {
-    let kinds: BTreeSet<String> = EXAMPLES
-        .iter()
-        .map(|it| format!("{:?}", it.parse::<Topic>().unwrap()))
-        .collect();
+    let kinds: BTreeSet<String> = EXAMPLES.iter().map(|it| format!("{:?}", it.parse::<Topic>().unwrap())).collect();
     assert_eq!(kinds.len(), EXAMPLES.len());
     for (asked, meant) in [
         ("Why does Node 3 not lead?", "node 3 leads"),

@@ -40,12 +40,7 @@ impl Cluster {
             return Some(EntryMark::Unflushed);
         }
         // Without a rule, two nodes can have committed different entries here.
-        let witnesses = || {
-            [node]
-                .into_iter()
-                .chain(self.nodes())
-                .filter(|witness| witness.last_committed() >= index)
-        };
+        let witnesses = || [node].into_iter().chain(self.nodes()).filter(|witness| witness.last_committed() >= index);
         let committed = || witnesses().filter_map(|witness| witness.entry(index));
         Some(if committed().any(|it| it == entry) {
             EntryMark::CommittedUnawares
@@ -82,9 +77,7 @@ impl Node {
     /// Forgets which entries are committed, as its disk does not say that.
     pub(crate) fn forget_commits(&mut self) {
         self.committed = LogIndex::ZERO;
-        self.status
-            .iter_mut()
-            .for_each(|status| status.commit_index = status.snapshot_index);
+        self.status.iter_mut().for_each(|status| status.commit_index = status.snapshot_index);
     }
 
     /// Notes the commits of the boot that has ended, as far as the entries were flushed and are still on the disk.

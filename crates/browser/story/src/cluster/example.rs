@@ -12,10 +12,7 @@ pub fn example(nodes: &[(Role, u64)]) -> Cluster {
     for (id, (role, term)) in (1..).map(NodeId).zip(nodes) {
         cluster.set(id, |node| {
             node.power = RunState::On;
-            node.status = Some(Status {
-                configuration: configuration.clone(),
-                ..status(*role, *term, 0, 0)
-            });
+            node.status = Some(Status { configuration: configuration.clone(), ..status(*role, *term, 0, 0) });
         });
     }
     cluster

@@ -27,23 +27,14 @@ impl Cluster {
 
     /// Counts the voters for which `has` is true, by the configuration in force on one node.
     pub fn tally_for(&self, node: &Node, has: &dyn Fn(&Node) -> bool) -> Tally {
-        let own = node
-            .status
-            .as_ref()
-            .map_or(&self.configuration, |status| &status.configuration);
-        node.threshold
-            .count(own, &|id| self.node(id).is_some_and(has))
-            .weakest()
+        let own = node.status.as_ref().map_or(&self.configuration, |status| &status.configuration);
+        node.threshold.count(own, &|id| self.node(id).is_some_and(has)).weakest()
     }
 
     /// Counts the running voters that follow this leader and reach it.
     pub fn followers(&self, leader: &Node) -> Tally {
         let follows = |node: &Node| {
-            let known = node
-                .status
-                .as_ref()
-                .filter(|_| node.is_up())
-                .and_then(|status| status.leader);
+            let known = node.status.as_ref().filter(|_| node.is_up()).and_then(|status| status.leader);
             known == Some(leader.id) && node.term() == leader.term() && self.are_linked(node.id, leader.id)
         };
         self.tally_for(leader, &follows)
@@ -56,11 +47,7 @@ impl Cluster {
             let voters = self.configuration.voters().count();
             votes.needed(voters) > copies.needed(voters) && self.nodes().all(|node| node.role() != Some(Role::Leader))
         };
-        if !self.edits.is_empty() && needs_more() {
-            votes
-        } else {
-            copies
-        }
+        if !self.edits.is_empty() && needs_more() { votes } else { copies }
     }
 
     fn thresholds(&self) -> [Threshold; 2] {
@@ -131,10 +118,7 @@ impl Cluster {
     }
 
     pub(super) fn follow_configuration(&mut self) {
-        let best_log = || {
-            self.nodes()
-                .max_by_key(|node| (node.status.is_some(), node.last_term(), node.last_index()))
-        };
+        let best_log = || self.nodes().max_by_key(|node| (node.status.is_some(), node.last_term(), node.last_index()));
         let best = self.leader().or_else(best_log).and_then(|node| node.status.as_ref());
         if let Some(status) = best.filter(|status| status.configuration != self.configuration) {
             self.adopt(status.configuration.clone());

@@ -33,21 +33,8 @@ impl Telling<'_> {
         let (id, term) = (leader.id, leader.term());
         let Some(status) = &leader.status else { return };
         if let Some((at, is_sent)) = self.first_step(leader, index) {
-            self.draft(
-                at,
-                term,
-                Rank::Detail,
-                1,
-                Claim::Written {
-                    leader: id,
-                    write: write.clone(),
-                    index,
-                    is_sent,
-                },
-            );
-            let reach = self
-                .cluster
-                .tally_for(leader, &|node| is_reached(self.cluster, leader, node));
+            self.draft(at, term, Rank::Detail, 1, Claim::Written { leader: id, write: write.clone(), index, is_sent });
+            let reach = self.cluster.tally_for(leader, &|node| is_reached(self.cluster, leader, node));
             if self.is_call_stranded() && !reach.is_enough() {
                 let (count, all) = (reach.count, reach.all);
                 self.draft(
@@ -55,13 +42,7 @@ impl Telling<'_> {
                     term,
                     Rank::Detail,
                     1,
-                    Claim::CannotCommit {
-                        leader: id,
-                        write: write.clone(),
-                        index,
-                        count,
-                        all,
-                    },
+                    Claim::CannotCommit { leader: id, write: write.clone(), index, count, all },
                 );
             }
         }
@@ -74,10 +55,7 @@ impl Telling<'_> {
             && self.told(&is_written) > 0
             && self.told(&|told| matches!(told, Claim::Commits { index: at, .. } if *at >= index)) == 0
         {
-            let tally = leader
-                .threshold
-                .count(&status.configuration, &|id| step.copies.contains(&id))
-                .weakest();
+            let tally = leader.threshold.count(&status.configuration, &|id| step.copies.contains(&id)).weakest();
             if self.cluster.is_edited(Line::CopiesNeeded) || !self.cluster.counts_confirmations() {
                 // The leader's count need not be a majority, nor true.
                 let claim = Claim::Commits {
@@ -90,12 +68,7 @@ impl Telling<'_> {
                 };
                 self.draft(step.at.max(self.scene.began), term, Rank::Detail, usize::MAX, claim);
             } else if tally.is_enough() {
-                let claim = Claim::Committed {
-                    leader: id,
-                    index,
-                    copies: tally.count,
-                    all: tally.all,
-                };
+                let claim = Claim::Committed { leader: id, index, copies: tally.count, all: tally.all };
                 self.draft(step.at.max(self.scene.began), term, Rank::Detail, 1, claim);
             }
         }
@@ -128,10 +101,7 @@ impl Telling<'_> {
     pub(super) fn tell_earlier_answers(&mut self, is_ending: bool) {
         while let Some(mut answer) = self.calls.take_answer(Some(self.scene.action), is_ending, self.cluster) {
             // The sentences about the commit have told its way.
-            if let Claim::Answered {
-                detour: detour @ Some(Detour::InTime(_) | Detour::Survived),
-                ..
-            } = &mut answer
+            if let Claim::Answered { detour: detour @ Some(Detour::InTime(_) | Detour::Survived), .. } = &mut answer
                 && self.told(&|told| matches!(told, Claim::Commits { .. })) > 0
             {
                 *detour = None;

@@ -39,8 +39,7 @@ pub(crate) struct Call {
 impl Call {
     /// Returns the node that takes it.
     pub(super) fn leader<'a>(&self, cluster: &'a Cluster) -> Option<&'a Node> {
-        self.beside
-            .map_or_else(|| cluster.leader(), |id| cluster.leader_beside(id))
+        self.beside.map_or_else(|| cluster.leader(), |id| cluster.leader_beside(id))
     }
 
     /// Counts the voters that work on its side, if it has no result, and a cut leaves it too few of them.
@@ -67,10 +66,7 @@ impl Call {
 
     /// Returns the statement that it has no result, without a reason.
     fn keeps_trying(&self) -> Claim {
-        Claim::Waits {
-            caller: self.caller,
-            operation: self.operation.clone(),
-        }
+        Claim::Waits { caller: self.caller, operation: self.operation.clone() }
     }
 
     /// Returns the statement about its result, if it has one.
@@ -86,16 +82,9 @@ impl Call {
 
     /// Returns its entries in the log of a node. A write that was sent again can have several.
     pub(super) fn entries<'a>(&'a self, node: &'a Node) -> impl Iterator<Item = (Term, LogIndex)> {
-        let skipped = node
-            .log
-            .len()
-            .saturating_sub(if self.key.is_some() { SEARCHED_MAX } else { 0 });
-        let recent = node.log[skipped..]
-            .iter()
-            .zip(node.snapshot_index.0 + 1 + skipped as u64..);
-        recent
-            .filter(|(entry, _)| write_id(entry) == self.key)
-            .map(|(entry, index)| (entry.term, LogIndex(index)))
+        let skipped = node.log.len().saturating_sub(if self.key.is_some() { SEARCHED_MAX } else { 0 });
+        let recent = node.log[skipped..].iter().zip(node.snapshot_index.0 + 1 + skipped as u64..);
+        recent.filter(|(entry, _)| write_id(entry) == self.key).map(|(entry, index)| (entry.term, LogIndex(index)))
     }
 
     /// Reports whether a node that the leader reaches is about to overwrite its first entry. The story tells that before the answer.
@@ -146,11 +135,7 @@ impl Calls {
         self.open.drain(..self.open.len().saturating_sub(CALLS_MAX));
         self.open.push(Call {
             id: action.id,
-            caller: if action.author == Author::Person {
-                Caller::Reader
-            } else {
-                Caller::Client
-            },
+            caller: if action.author == Author::Person { Caller::Reader } else { Caller::Client },
             operation: operation.clone(),
             beside: action.beside,
             client: None,
@@ -202,9 +187,7 @@ impl Calls {
 
     /// Returns the call on which a client works.
     pub(crate) fn of_client(&mut self, client: u16) -> Option<&mut Call> {
-        self.open
-            .iter_mut()
-            .find(|call| call.result.is_none() && call.client.is_some_and(|(own, _)| own == client))
+        self.open.iter_mut().find(|call| call.result.is_none() && call.client.is_some_and(|(own, _)| own == client))
     }
 
     pub(super) fn forget(&mut self, id: ActionId) {
@@ -213,18 +196,14 @@ impl Calls {
 
     /// Returns when a read began, if one waits.
     pub(crate) fn read_since(&self) -> Option<Instant> {
-        let mut reads = self
-            .open
-            .iter()
-            .filter(|call| call.result.is_none() && matches!(call.operation, Operation::Read(_)));
+        let mut reads =
+            self.open.iter().filter(|call| call.result.is_none() && matches!(call.operation, Operation::Read(_)));
         reads.find_map(|call| Some(call.client?.1))
     }
 
     /// Reports whether a call waits on a side without a majority.
     pub(super) fn is_stranded(&self, id: ActionId, cluster: &Cluster) -> bool {
-        self.open
-            .iter()
-            .any(|call| call.id == id && call.stranded_with(cluster).is_some())
+        self.open.iter().any(|call| call.id == id && call.stranded_with(cluster).is_some())
     }
 
     /// Reports whether there are other calls than this one.
@@ -234,9 +213,7 @@ impl Calls {
 
     /// Reports whether each call except `own` is already told or can get no result.
     pub(super) fn are_told(&self, own: ActionId, cluster: &Cluster) -> bool {
-        self.open
-            .iter()
-            .all(|call| call.id == own || call.stranded_with(cluster).is_some())
+        self.open.iter().all(|call| call.id == own || call.stranded_with(cluster).is_some())
     }
 
     /// Returns the statements about a node that drops its entries from `from` to `last`: one for each call among them, or else a general one.
@@ -252,11 +229,7 @@ impl Calls {
         let last = if drops_tail { last } else { from };
         let of_call = |call: &Call| match (&call.operation, call.entry?) {
             (Operation::Write(write), (own, index)) if own == term && (from..=last).contains(&index) => {
-                Some(Claim::Overwrites {
-                    node,
-                    index,
-                    write: write.clone(),
-                })
+                Some(Claim::Overwrites { node, index, write: write.clone() })
             }
             _ => None,
         };
@@ -299,19 +272,13 @@ impl Calls {
             shares_side && other.result.is_none() && other.caller == call.caller
         };
         let mut earlier = self.open.iter().take_while(|other| other.id != call.id);
-        Some(Claim::InLine {
-            operation: call.operation.clone(),
-            first: earlier.find(is_ahead)?.operation.clone(),
-        })
+        Some(Claim::InLine { operation: call.operation.clone(), first: earlier.find(is_ahead)?.operation.clone() })
     }
 
     /// Removes the oldest call with a result other than `own`, and returns the statement about it. Unless that `is_urgent`, it waits for
     /// the overwriting of its entry.
     pub(super) fn take_answer(&mut self, own: Option<ActionId>, is_urgent: bool, cluster: &Cluster) -> Option<Claim> {
-        let position = self
-            .open
-            .iter()
-            .position(|call| call.result.is_some() && Some(call.id) != own)?;
+        let position = self.open.iter().position(|call| call.result.is_some() && Some(call.id) != own)?;
         if !is_urgent && self.open[position].awaits_overwrite(cluster) {
             return None;
         }

@@ -49,11 +49,7 @@ pub enum Detour {
 #[expect(missing_docs, reason = "the comment of each variant explains its fields")]
 pub enum Claim {
     /// These nodes are down. With `led`, the only one led others; with `keeps_disk`, their logs are in files.
-    Gone {
-        nodes: Vec<NodeId>,
-        led: bool,
-        keeps_disk: bool,
-    },
+    Gone { nodes: Vec<NodeId>, led: bool, keeps_disk: bool },
     /// These nodes are down, and lose their disks.
     Wiped { nodes: Vec<NodeId> },
     /// These nodes are paused, or no longer.
@@ -77,11 +73,7 @@ pub enum Claim {
     /// Both directions of this link were repaired, or the one that was cut. Other links stay cut.
     Mended { one: NodeId, other: NodeId },
     /// The person has changed the fate of a message.
-    Altered {
-        from: NodeId,
-        to: NodeId,
-        action: MessageAction,
-    },
+    Altered { from: NodeId, to: NodeId, action: MessageAction },
     /// The next action has come before the story had anything to tell of this one.
     Pending,
     /// The person has set these values.
@@ -89,19 +81,9 @@ pub enum Claim {
 
     /// The node's election timer runs out; with `is_first`, before any other in this episode. The node starts `term`,
     /// or without one a pre-vote. With `is_unheard`, all its messages get lost; with `is_alone`, it is the only voter.
-    TimesOut {
-        node: NodeId,
-        is_first: bool,
-        is_unheard: bool,
-        is_alone: bool,
-        term: Option<Term>,
-    },
+    TimesOut { node: NodeId, is_first: bool, is_unheard: bool, is_alone: bool, term: Option<Term> },
     /// The node becomes a candidate; with `after_pre_vote`, because it has won a pre-vote, which only *Why?* tells.
-    Stands {
-        node: NodeId,
-        term: Term,
-        after_pre_vote: bool,
-    },
+    Stands { node: NodeId, term: Term, after_pre_vote: bool },
     /// The node becomes a candidate in a term that already has one.
     Competes { node: NodeId, term: Term },
     /// The term `tied` has several candidates and no winner. Of the nodes in this term, this one is the first whose timer runs out.
@@ -109,20 +91,10 @@ pub enum Claim {
     /// The timer of the leader was fired, and it sends to the other nodes.
     Beats { leader: NodeId },
     /// A voter refuses a vote or a pre-vote.
-    Refuses {
-        voter: NodeId,
-        candidate: NodeId,
-        why: Objection,
-    },
+    Refuses { voter: NodeId, candidate: NodeId, why: Objection },
     /// The node becomes leader. `votes` are its votes and all voters, if these are known and enough. With
     /// `is_retry`, an earlier term of this episode had a candidate, too. `unwon` is such a term that nobody has won.
-    Wins {
-        leader: NodeId,
-        term: Term,
-        is_retry: bool,
-        unwon: Option<Term>,
-        votes: Option<(usize, usize)>,
-    },
+    Wins { leader: NodeId, term: Term, is_retry: bool, unwon: Option<Term>, votes: Option<(usize, usize)> },
     /// These nodes have asked for votes or pre-votes, and another one has won.
     Loses { nodes: Vec<NodeId> },
     /// The node becomes leader, and no person has caused it. With `is_alone`, its own vote was enough.
@@ -135,12 +107,7 @@ pub enum Claim {
     HandsOver { from: NodeId, to: NodeId },
 
     /// The node is a candidate in `term`, and the leader leads the earlier term `behind`.
-    RaisedTerm {
-        node: NodeId,
-        term: Term,
-        leader: NodeId,
-        behind: Term,
-    },
+    RaisedTerm { node: NodeId, term: Term, leader: NodeId, behind: Term },
     /// The node asks for pre-votes, and is in the leader's term.
     KeptTerm { node: NodeId, term: Term },
     /// The node begins to follow a leader.
@@ -150,145 +117,62 @@ pub enum Claim {
     /// The node refuses an append, because its log ends before the previous entry. It lacks `index` and all later ones.
     LogEnds { node: NodeId, index: LogIndex },
     /// The node refuses an append that follows `index`. `terms` are those of its own entry there and of the leader's, unless its log ends earlier.
-    Differs {
-        node: NodeId,
-        leader: NodeId,
-        index: LogIndex,
-        terms: Option<(Term, Term)>,
-    },
+    Differs { node: NodeId, leader: NodeId, index: LogIndex, terms: Option<(Term, Term)> },
     /// After a refusal, the leader will next send the node the entries after `index`.
-    GoesBack {
-        leader: NodeId,
-        node: NodeId,
-        index: LogIndex,
-    },
+    GoesBack { leader: NodeId, node: NodeId, index: LogIndex },
     /// The node replaces the entry at `index` with the leader's. It may keep later ones, because a rule is off.
     Replaces { node: NodeId, index: LogIndex },
     /// The leader adds these entries of its term to its log.
-    Adds {
-        leader: NodeId,
-        first: LogIndex,
-        last: LogIndex,
-        term: Term,
-    },
+    Adds { leader: NodeId, first: LogIndex, last: LogIndex, term: Term },
     /// The node has booted without the entries from `index` on, which it had before its crash.
     Forgets { node: NodeId, index: LogIndex },
     /// The node stores entries of the leader at these indexes. Without a rule, the leader can have the first one `elsewhere`.
-    Copies {
-        node: NodeId,
-        leader: NodeId,
-        first: LogIndex,
-        last: LogIndex,
-        elsewhere: Option<LogIndex>,
-    },
+    Copies { node: NodeId, leader: NodeId, first: LogIndex, last: LogIndex, elsewhere: Option<LogIndex> },
     /// The node drops entries that conflict with the leader's, from `index` on.
     Drops { node: NodeId, index: LogIndex },
     /// The node drops such entries, and one of them has a write that waits for its answer, has just got it, or was committed.
-    Overwrites {
-        node: NodeId,
-        index: LogIndex,
-        write: Write,
-    },
+    Overwrites { node: NodeId, index: LogIndex, write: Write },
     /// The node ignores an append of the leader, because it knows that another entry is committed at `index`. This takes a rule that is off.
-    Protects {
-        node: NodeId,
-        leader: NodeId,
-        index: LogIndex,
-    },
+    Protects { node: NodeId, leader: NodeId, index: LogIndex },
     /// The node installs a snapshot that ends at `index`.
     GetsSnapshot { node: NodeId, index: LogIndex },
     /// These nodes lacked committed entries, and now have the log up to `index`. The first one lacked `missed` of them.
     /// These have so many different `pushes`; the number is 0 if the story could not count them.
-    CaughtUp {
-        nodes: Vec<NodeId>,
-        index: LogIndex,
-        missed: u64,
-        pushes: usize,
-    },
+    CaughtUp { nodes: Vec<NodeId>, index: LogIndex, missed: u64, pushes: usize },
 
     /// The leader has the write at `index`. With `is_sent`, it sends this entry to a follower.
-    Written {
-        leader: NodeId,
-        write: Write,
-        index: LogIndex,
-        is_sent: bool,
-    },
+    Written { leader: NodeId, write: Write, index: LogIndex, is_sent: bool },
     /// The leader commits the entry at `index`, and counts `copies` among `all` voters.
-    Committed {
-        leader: NodeId,
-        index: LogIndex,
-        copies: usize,
-        all: usize,
-    },
+    Committed { leader: NodeId, index: LogIndex, copies: usize, all: usize },
     /// Likewise, for an entry that is not the episode's own write. With `is_replaced`, another node has won a later term.
-    Commits {
-        leader: NodeId,
-        index: LogIndex,
-        write: Option<Write>,
-        copies: usize,
-        all: usize,
-        is_replaced: bool,
-    },
+    Commits { leader: NodeId, index: LogIndex, write: Option<Write>, copies: usize, all: usize, is_replaced: bool },
     /// For that commit, the leader counts a node with which it exchanges no messages any more.
-    CountsAbsent {
-        leader: NodeId,
-        node: NodeId,
-        index: LogIndex,
-    },
+    CountsAbsent { leader: NodeId, node: NodeId, index: LogIndex },
     /// The node leads a later term than the leader that commits `index`, and has the same entry there.
     SuccessorHas { node: NodeId, index: LogIndex },
     /// The write was committed at `index`, and the node has not applied it.
-    Unapplied {
-        node: NodeId,
-        index: LogIndex,
-        write: Write,
-    },
+    Unapplied { node: NodeId, index: LogIndex, write: Write },
     /// The node answers a read, although it has not applied a write to that queue which was committed before the read arrived.
-    ReadsStale {
-        node: NodeId,
-        operation: Operation,
-        result: Result<Answer, QueueError>,
-    },
+    ReadsStale { node: NodeId, operation: Operation, result: Result<Answer, QueueError> },
     /// The leader has the write at `index`, but exchanges messages with only `count` of `all` voters, itself included.
-    CannotCommit {
-        leader: NodeId,
-        write: Write,
-        index: LogIndex,
-        count: usize,
-        all: usize,
-    },
+    CannotCommit { leader: NodeId, write: Write, index: LogIndex, count: usize, all: usize },
     /// The node has answered a request of the reader with the name of the leader.
     Redirects { node: NodeId, leader: NodeId },
     /// The write has this answer, and these nodes have applied it.
-    Done {
-        caller: Caller,
-        write: Write,
-        answer: Answer,
-        nodes: Vec<NodeId>,
-    },
+    Done { caller: Caller, write: Write, answer: Answer, nodes: Vec<NodeId> },
     /// The operation is a read.
     OnlyReads { operation: Operation },
     /// A majority confirms a round of reads.
     Confirmed { leader: NodeId },
     /// The client has this result.
-    Answered {
-        caller: Caller,
-        operation: Operation,
-        result: Result<Answer, Failure>,
-        detour: Option<Detour>,
-    },
+    Answered { caller: Caller, operation: Operation, result: Result<Answer, Failure>, detour: Option<Detour> },
     /// So many calls of the load have ended, and `failed` of them without success.
     AnsweredMany { count: usize, failed: usize },
     /// The client has no result for the operation.
     Waits { caller: Caller, operation: Operation },
     /// The reader has no result, and only `count` of `all` voters work on the side of the call. Without `is_taken`, none of them
     /// leads or has stored the operation.
-    Stranded {
-        operation: Operation,
-        count: usize,
-        all: usize,
-        is_taken: bool,
-    },
+    Stranded { operation: Operation, count: usize, all: usize, is_taken: bool },
 
     /// The leader's configuration now plans that the node, a new or an old learner, becomes a voter.
     Learns { leader: NodeId, node: NodeId },
@@ -297,12 +181,7 @@ pub enum Claim {
     /// The leader's configuration is now joint, with so many old and new voters.
     BothMajorities { leader: NodeId, old: usize, new: usize },
     /// A committed configuration with so many voters gives the node this standing. A decision needs `needed` of them.
-    Members {
-        node: NodeId,
-        standing: Standing,
-        needed: usize,
-        voters: usize,
-    },
+    Members { node: NodeId, standing: Standing, needed: usize, voters: usize },
     /// The node refuses a change of the members, or its transfer fails.
     Declines { node: NodeId, is_transfer: bool },
     /// No committed configuration has the goals of the change, or the wanted node does not lead.
@@ -343,22 +222,14 @@ pub enum Claim {
     /// The same holds, and a round trip takes longer than the longest election timeout that is set.
     VotesTooLate { round_trip_ms: u64, timeout_ms: u64 },
     /// A round trip takes longer than the longest election timeout that is set, and the leader has stretched its own.
-    Stretched {
-        leader: NodeId,
-        round_trip_ms: u64,
-        timeout_ms: u64,
-    },
+    Stretched { leader: NodeId, round_trip_ms: u64, timeout_ms: u64 },
     /// The node does not follow the leader, or lacks its committed entries.
     Lags { node: NodeId, leader: NodeId },
     /// The cluster has voters that the page does not observe.
     Unseen,
     /// The checkers have found the run's first violation, on this node if it was a single one. With a `rival`, that
     /// node has won the same term before. Only the story of a recorded run has this claim.
-    Violated {
-        guarantee: Guarantee,
-        node: Option<NodeId>,
-        rival: Option<NodeId>,
-    },
+    Violated { guarantee: Guarantee, node: Option<NodeId>, rival: Option<NodeId> },
     /// The checkers have found a wrong step or harm.
     Found(page_protocol::Finding),
     /// No client has taken the operation, because the earlier call `first` of the same side has no result.
@@ -402,28 +273,15 @@ impl Claim {
     pub fn marked_entry(&self) -> Option<(LogIndex, [NodeId; 2])> {
         use Claim as C;
         match *self {
-            C::Differs {
-                node, leader, index, ..
-            }
+            C::Differs { node, leader, index, .. }
             | C::GoesBack { leader, node, index }
             | C::CountsAbsent { leader, node, index }
-            | C::Copies {
-                node,
-                leader,
-                last: index,
-                ..
-            } => Some((index, [node, leader])),
+            | C::Copies { node, leader, last: index, .. } => Some((index, [node, leader])),
             C::Drops { node, index }
             | C::Replaces { node, index }
             | C::SuccessorHas { node, index }
-            | C::Adds {
-                leader: node,
-                last: index,
-                ..
-            }
-            | C::Commits {
-                leader: node, index, ..
-            } => Some((index, [node; 2])),
+            | C::Adds { leader: node, last: index, .. }
+            | C::Commits { leader: node, index, .. } => Some((index, [node; 2])),
             _ => None,
         }
     }
@@ -477,10 +335,7 @@ impl Claim {
             | C::Start { nodes }
             | C::Loses { nodes }
             | C::CaughtUp { nodes, .. } => nodes.first().copied().filter(|_| nodes.len() == 1),
-            C::OneWay { from, to } => [to, from]
-                .into_iter()
-                .find(|nodes| nodes.len() == 1)
-                .map(|nodes| nodes[0]),
+            C::OneWay { from, to } => [to, from].into_iter().find(|nodes| nodes.len() == 1).map(|nodes| nodes[0]),
             C::Back { node, .. }
             | C::LinkedOnly { node, .. }
             | C::Mended { one: node, .. }

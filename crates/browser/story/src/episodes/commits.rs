@@ -55,22 +55,14 @@ pub(super) fn commit_claims(cluster: &Cluster, leader: &Node, step: &Step, is_wa
         all: tally.all,
         is_replaced,
     }];
-    let is_absent = |id: &&NodeId| {
-        cluster
-            .node(**id)
-            .is_some_and(|node| !is_reached(cluster, leader, node))
-    };
+    let is_absent = |id: &&NodeId| cluster.node(**id).is_some_and(|node| !is_reached(cluster, leader, node));
     claims.extend(step.copies.iter().find(is_absent).map(|node| Claim::CountsAbsent {
         leader: leader.id,
         node: *node,
         index,
     }));
     let has_it = |node: &&Node| node.entry(index).is_some() && node.entry(index) == leader.entry(index);
-    claims.extend(
-        successor
-            .filter(has_it)
-            .map(|node| Claim::SuccessorHas { node: node.id, index }),
-    );
+    claims.extend(successor.filter(has_it).map(|node| Claim::SuccessorHas { node: node.id, index }));
     claims
 }
 
@@ -82,11 +74,7 @@ pub(super) fn confirmed_by(leader: &Node, id: NodeId) -> LogIndex {
 
 /// Reports whether a leader will commit an entry of its term, with the earlier confirmations and the nodes that it reaches now.
 pub(super) fn will_commit(cluster: &Cluster, leader: &Node) -> bool {
-    let Some(status) = leader
-        .status
-        .as_ref()
-        .filter(|it| it.role == Role::Leader && works(leader))
-    else {
+    let Some(status) = leader.status.as_ref().filter(|it| it.role == Role::Leader && works(leader)) else {
         return false;
     };
     let mut open = (status.commit_index.0 + 1..=status.last_index.0).map(LogIndex);

@@ -27,10 +27,7 @@ impl Episode {
     /// Returns the cost of what the sentence at a position tells, if that is a commit or a new leader.
     pub fn cost(&self, position: usize) -> Option<Cost> {
         let sentence = self.sentences.get(position)?;
-        self.costs
-            .iter()
-            .find(|(own, _)| own == sentence)
-            .map(|(_, cost)| *cost)
+        self.costs.iter().find(|(own, _)| own == sentence).map(|(_, cost)| *cost)
     }
 
     /// Stores the cost of its last sentence, if that has one.
@@ -72,10 +69,7 @@ impl fmt::Display for Cost {
         if self.is_election {
             write!(f, "Elected after {ms} ms and {messages} messages about votes.")
         } else {
-            write!(
-                f,
-                "Committed {ms} ms after the call, with {messages} messages about this entry."
-            )
+            write!(f, "Committed {ms} ms after the call, with {messages} messages about this entry.")
         }
     }
 }

@@ -28,16 +28,8 @@ impl EndedCall {
 
     pub(super) fn claim(self) -> Claim {
         match self.result {
-            Some(result) => Claim::Answered {
-                caller: self.caller,
-                operation: self.operation,
-                result,
-                detour: None,
-            },
-            None => Claim::Abandoned {
-                operation: self.operation,
-                was_sent: self.was_sent,
-            },
+            Some(result) => Claim::Answered { caller: self.caller, operation: self.operation, result, detour: None },
+            None => Claim::Abandoned { operation: self.operation, was_sent: self.was_sent },
         }
     }
 }

@@ -47,11 +47,7 @@ impl<'a> Telling<'a> {
         };
         let silence = self.now.since(last.max(turn).unwrap_or(self.scene.began));
         self.scene.has_lacked_data |= lacks_data(cluster) && shortage(cluster).is_none();
-        let timeouts = if self.scene.has_lacked_data {
-            PATIENCE_TIMEOUTS_WITHOUT_DATA
-        } else {
-            PATIENCE_TIMEOUTS
-        };
+        let timeouts = if self.scene.has_lacked_data { PATIENCE_TIMEOUTS_WITHOUT_DATA } else { PATIENCE_TIMEOUTS };
         let patience = longest_timeout(cluster, self.timing.election_max).0 * timeouts;
         if cluster.nodes().any(is_starting) && silence.0 < patience + BOOT_PATIENCE.0 {
             return false;
@@ -79,11 +75,7 @@ impl<'a> Telling<'a> {
                 waits.into_iter().for_each(|claim| self.tell(Rank::Last, claim));
                 return true;
             }
-            if let Shortage::TooFew {
-                needed: needed @ 2..,
-                all,
-                ..
-            } = shortage
+            if let Shortage::TooFew { needed: needed @ 2.., all, .. } = shortage
                 && self.scene.explains_majority
                 && 2 * needed > all
             {
@@ -96,11 +88,7 @@ impl<'a> Telling<'a> {
             Some(leader) => self.end_with_leader(leader, gives_up),
             None if has_unseen(cluster) && self.tell_own_answer() => true,
             None if gives_up => {
-                self.end_unsettled(if has_unseen(cluster) {
-                    Claim::Unseen
-                } else {
-                    self.why_no_leader()
-                });
+                self.end_unsettled(if has_unseen(cluster) { Claim::Unseen } else { self.why_no_leader() });
                 true
             }
             None => false,
@@ -111,10 +99,7 @@ impl<'a> Telling<'a> {
     fn why_no_leader(&self) -> Claim {
         let timeout_ms = self.timing.election_max.0 / 1_000;
         match self.round_trip_ms() {
-            Some(round_trip_ms) if round_trip_ms > timeout_ms => Claim::VotesTooLate {
-                round_trip_ms,
-                timeout_ms,
-            },
+            Some(round_trip_ms) if round_trip_ms > timeout_ms => Claim::VotesTooLate { round_trip_ms, timeout_ms },
             _ => Claim::NoLeaderYet,
         }
     }
@@ -162,14 +147,8 @@ impl<'a> Telling<'a> {
 
     fn end_with_leader(&mut self, leader: &'a Node, gives_up: bool) -> bool {
         let (cluster, own_call) = (self.cluster, self.scene.action);
-        let commit = leader
-            .status
-            .as_ref()
-            .map_or(LogIndex::ZERO, |status| status.commit_index);
-        let is_fulfilled = self
-            .request
-            .as_ref()
-            .is_none_or(|request| request.is_fulfilled(cluster));
+        let commit = leader.status.as_ref().map_or(LogIndex::ZERO, |status| status.commit_index);
+        let is_fulfilled = self.request.as_ref().is_none_or(|request| request.is_fulfilled(cluster));
         let is_call_over = self.is_call_over(leader);
         // The answer of a server is quicker than its report of the commit.
         let is_answer = |told: &&Sentence| matches!(told.claim, Claim::Answered { .. });
@@ -181,22 +160,14 @@ impl<'a> Telling<'a> {
         let fixed = self.scene.goal.filter(|(term, _)| *term == leader.term());
         let goal = fixed.map_or(commit, |(_, goal)| goal);
         self.scene.goal = is_over.then_some((leader.term(), goal));
-        let is_member = |node: &Node| {
-            leader
-                .status
-                .as_ref()
-                .is_some_and(|own| own.configuration.member(node.id).is_some())
-        };
+        let is_member =
+            |node: &Node| leader.status.as_ref().is_some_and(|own| own.configuration.member(node.id).is_some());
         let needs_apply = self.calls.of(own_call).is_some_and(|call| call.applied_by.is_some());
         let is_level = |node: &Node| {
             let has_queues = applied(node) >= goal || (!needs_apply && node.queues == leader.queues);
             follows(leader, node) && node.last_index() >= goal && has_queues
         };
-        let reached = || {
-            cluster
-                .nodes()
-                .filter(|node| is_member(node) && is_reached(cluster, leader, node))
-        };
+        let reached = || cluster.nodes().filter(|node| is_member(node) && is_reached(cluster, leader, node));
         // Without some rule, a node can have committed another entry. The episode lasts until it has refused the leader's.
         let has_refused = self.told(&|told| matches!(told, Claim::Protects { .. })) > 0;
         let will_refuse = |node: &Node| {
@@ -273,10 +244,7 @@ impl<'a> Telling<'a> {
         let finding = self.ledger.check_leader(self.now, leader);
         if let LeaderFinding::Lacks(index) = finding {
             self.tell_own_answer();
-            return Claim::Lost {
-                leader: leader.id,
-                index,
-            };
+            return Claim::Lost { leader: leader.id, index };
         }
         if let Some(outcome) = self.call_outcome().or_else(|| self.request_outcome(leader)) {
             return outcome;
@@ -285,17 +253,10 @@ impl<'a> Telling<'a> {
             self.tell(Rank::Answer, waits);
         }
         if let Some(node) = lagging {
-            return Claim::Lags {
-                node: node.id,
-                leader: leader.id,
-            };
+            return Claim::Lags { node: node.id, leader: leader.id };
         }
         if let (Some(node), Some((old, _))) = (self.scene.disturber, self.scene.leader) {
-            return Claim::Disturbed {
-                node,
-                old,
-                leader: leader.id,
-            };
+            return Claim::Disturbed { node, old, leader: leader.id };
         }
         if let Some(claim) = self.prevented_election() {
             return claim;
@@ -325,12 +286,7 @@ impl<'a> Telling<'a> {
         let is_defeated = matches!(self.scene.gesture.first, ToldAct::FireTimer(_)) && !self.needs_election();
         let mut sentences = self.episode.sentences.iter().filter(|_| is_defeated);
         sentences.find_map(|told| match told.claim {
-            Claim::TimesOut {
-                node,
-                term: None,
-                is_unheard: false,
-                ..
-            } => Some(Claim::Prevented { node }),
+            Claim::TimesOut { node, term: None, is_unheard: false, .. } => Some(Claim::Prevented { node }),
             _ => None,
         })
     }
@@ -338,17 +294,10 @@ impl<'a> Telling<'a> {
     /// Returns the sentence that a steady leader works.
     fn goes_on(&self, leader: &Node) -> Claim {
         if !self.needs_election() && self.told(&|told| matches!(told, Claim::KeptTerm { .. })) > 0 {
-            return Claim::Undisturbed {
-                leader: leader.id,
-                term: leader.term(),
-            };
+            return Claim::Undisturbed { leader: leader.id, term: leader.term() };
         }
         let team = team(self.cluster, leader);
-        Claim::GoesOn {
-            leader: leader.id,
-            count: team.count,
-            all: team.all,
-        }
+        Claim::GoesOn { leader: leader.id, count: team.count, all: team.all }
     }
 
     /// Returns what has become of the episode's own call, if it has one.
@@ -363,12 +312,9 @@ impl<'a> Telling<'a> {
         };
         let nodes: Vec<_> = cluster.nodes().filter(has_applied).map(|node| node.id).collect();
         let outcome = match (&call.operation, call.result) {
-            (Operation::Write(write), Some((_, Ok(answer)))) if !nodes.is_empty() => Claim::Done {
-                caller: call.caller,
-                write: write.clone(),
-                answer,
-                nodes,
-            },
+            (Operation::Write(write), Some((_, Ok(answer)))) if !nodes.is_empty() => {
+                Claim::Done { caller: call.caller, write: write.clone(), answer, nodes }
+            }
             _ => answered,
         };
         self.calls.forget(own_call);
@@ -379,11 +325,8 @@ impl<'a> Telling<'a> {
     fn request_outcome(&mut self, leader: &Node) -> Option<Claim> {
         let request = self.request.take()?;
         let is_own = matches!(self.scene.gesture.first, ToldAct::Admin(_));
-        let outcome = if request.is_fulfilled(self.cluster) {
-            request.outcome(self.cluster, leader)?
-        } else {
-            Claim::Unfinished
-        };
+        let outcome =
+            if request.is_fulfilled(self.cluster) { request.outcome(self.cluster, leader)? } else { Claim::Unfinished };
         self.waits.add_request(request);
         if is_own {
             return Some(outcome);
@@ -395,33 +338,23 @@ impl<'a> Telling<'a> {
     /// Returns where the items of the shown queue are, or else of the first with items, if a majority has them as the leader does.
     fn items_kept(&self, leader: &Node) -> Option<Claim> {
         let mut filled = leader.queues.queues.iter().filter(|queue| queue.size > 0);
-        let queue = filled
-            .clone()
-            .find(|queue| self.queue.is_some_and(|name| name.names(queue)))
-            .or_else(|| filled.next())?;
+        let queue =
+            filled.clone().find(|queue| self.queue.is_some_and(|name| name.names(queue))).or_else(|| filled.next())?;
         // A summary has only the first items of a long queue.
         let is_whole = queue.size <= ITEMS_SHOWN_MAX as u64;
         let has = |node: &Node| {
             node.is_up() && node.queues.queues.contains(queue) && (is_whole || applied(node) == applied(leader))
         };
         let may_have_in_log = |node: &Node| node.is_up() && !has(node) && node.last_index() > applied(node);
-        self.cluster
-            .tally_for(leader, &has)
-            .is_enough()
-            .then(|| Claim::NothingLost {
-                leader: leader.id,
-                qid: queue.qid,
-                size: queue.size,
-                has_others: leader.queues.count > 1,
-                has_unapplied: self.cluster.members_only().any(may_have_in_log),
-                items: queue.items.iter().copied().take(NAMED_MAX).collect(),
-                nodes: self
-                    .cluster
-                    .members_only()
-                    .filter(|node| has(node))
-                    .map(|node| node.id)
-                    .collect(),
-            })
+        self.cluster.tally_for(leader, &has).is_enough().then(|| Claim::NothingLost {
+            leader: leader.id,
+            qid: queue.qid,
+            size: queue.size,
+            has_others: leader.queues.count > 1,
+            has_unapplied: self.cluster.members_only().any(may_have_in_log),
+            items: queue.items.iter().copied().take(NAMED_MAX).collect(),
+            nodes: self.cluster.members_only().filter(|node| has(node)).map(|node| node.id).collect(),
+        })
     }
 }
 
@@ -439,11 +372,7 @@ pub(super) fn stretched(leader: &Node, round_trip_ms: Option<u64>, timing: &Timi
     let set_ms = timing.election_max.0 / 1_000;
     let timeout_ms = set_ms * u64::from(leader.status.as_ref()?.stretch_tenths) / 10;
     let round_trip_ms = round_trip_ms.filter(|ms| set_ms < *ms && *ms < timeout_ms)?;
-    Some(Claim::Stretched {
-        leader: leader.id,
-        round_trip_ms,
-        timeout_ms,
-    })
+    Some(Claim::Stretched { leader: leader.id, round_trip_ms, timeout_ms })
 }
 
 /// Counts the pushes in a node's log after one index and up to another, a repeated one once. Returns 0 if the node's
@@ -464,7 +393,5 @@ fn count_pushes(node: &Node, after: LogIndex, last: LogIndex) -> usize {
 }
 
 fn applied(node: &Node) -> LogIndex {
-    node.status
-        .as_ref()
-        .map_or(LogIndex::ZERO, |status| status.last_applied)
+    node.status.as_ref().map_or(LogIndex::ZERO, |status| status.last_applied)
 }

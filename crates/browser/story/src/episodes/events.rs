@@ -30,13 +30,7 @@ impl Telling<'_> {
             // A paused leader first handles the requests that have waited, and only then learns that it was replaced.
             let is_replaced = |(then, other, later): &(Instant, NodeId, Event)| {
                 (then, other) == (at, id)
-                    && matches!(
-                        later,
-                        Event::BecameFollower {
-                            reason: FollowReason::NewerTerm { .. },
-                            ..
-                        }
-                    )
+                    && matches!(later, Event::BecameFollower { reason: FollowReason::NewerTerm { .. }, .. })
             };
             let is_void = matches!(
                 event,
@@ -50,12 +44,7 @@ impl Telling<'_> {
                 if let Event::BecameLeader { term, votes } = event {
                     // The votes were counted by the configuration of that time.
                     let has_same_members = !events[position..].iter().any(changes_members);
-                    self.draft_win(
-                        *at,
-                        node,
-                        *term,
-                        counted_votes(node, votes).filter(|_| has_same_members),
-                    );
+                    self.draft_win(*at, node, *term, counted_votes(node, votes).filter(|_| has_same_members));
                     self.draft_losers(*at, *id, *term);
                 }
                 self.draft_tie_break(*at, node, event, timed_out);
@@ -155,47 +144,23 @@ impl Telling<'_> {
                     // The end of a tie stands for one candidacy.
                     let limit = 2 - self.told(&|told| breaks_tie(told).is_some());
                     let after_pre_vote = !timed_out && self.scene.trying.contains(&id);
-                    self.draft(
-                        at,
-                        term,
-                        Rank::Detail,
-                        limit,
-                        Claim::Stands {
-                            node: id,
-                            term,
-                            after_pre_vote,
-                        },
-                    );
+                    self.draft(at, term, Rank::Detail, limit, Claim::Stands { node: id, term, after_pre_vote });
                 }
             }
             Event::VoteRefused { candidate, reason, .. }
-            | Event::Leadership(LeadershipEvent::PreVoteAnswered {
-                candidate,
-                refusal: Some(reason),
-            }) => {
+            | Event::Leadership(LeadershipEvent::PreVoteAnswered { candidate, refusal: Some(reason) }) => {
                 let why = match reason {
                     VoteRefusal::HearsLeader { leader } if leader != id => Objection::HearsLeader,
-                    VoteRefusal::LogBehind {
-                        our_last_term,
-                        our_last_index,
-                        their_last_term,
-                        their_last_index,
-                    } if (our_last_term, our_last_index) > (their_last_term, their_last_index) => Objection::NewerLog,
+                    VoteRefusal::LogBehind { our_last_term, our_last_index, their_last_term, their_last_index }
+                        if (our_last_term, our_last_index) > (their_last_term, their_last_index) =>
+                    {
+                        Objection::NewerLog
+                    }
                     _ => return,
                 };
                 let asks = |told: &Claim| matches!(told, Claim::TimesOut { node, .. } if *node == candidate);
                 if self.told(&asks) > 0 && self.told(&|told| matches!(told, Claim::Wins { .. })) == 0 {
-                    self.draft(
-                        at,
-                        node.term(),
-                        Rank::Detail,
-                        1,
-                        Claim::Refuses {
-                            voter: id,
-                            candidate,
-                            why,
-                        },
-                    );
+                    self.draft(at, node.term(), Rank::Detail, 1, Claim::Refuses { voter: id, candidate, why });
                 }
             }
 
@@ -237,19 +202,7 @@ impl Telling<'_> {
         let unwon = (self.episode.sentences.iter())
             .filter_map(|told| started_term(&told.claim))
             .rfind(|earlier| self.scene.last_won < *earlier && *earlier < term && !has_unseen(self.cluster));
-        self.draft(
-            at,
-            term,
-            Rank::Turn,
-            usize::MAX,
-            Claim::Wins {
-                leader: node.id,
-                term,
-                is_retry,
-                unwon,
-                votes,
-            },
-        );
+        self.draft(at, term, Rank::Turn, usize::MAX, Claim::Wins { leader: node.id, term, is_retry, unwon, votes });
     }
 
     /// Drafts the end of the other candidacies, because a node has won. A refusal that was told is such an end already.
@@ -271,19 +224,13 @@ impl Telling<'_> {
             }
             _ => self.scene.away.contains(&other.id),
         };
-        let has_lost_leader = self
-            .scene
-            .leader
-            .is_some_and(|(leader, _)| self.scene.gesture.silences(leader));
+        let has_lost_leader = self.scene.leader.is_some_and(|(leader, _)| self.scene.gesture.silences(leader));
         let is_stirred = self.scene.stirred.contains(&node.id);
         let is_first = !std::mem::replace(&mut self.scene.has_timeout, true)
             && has_lost_leader
             && self.cluster.nodes().filter(|other| works(other)).count() > 1
             && self.cluster.nodes().all(still_waits);
-        let is_heard = self
-            .cluster
-            .nodes()
-            .any(|peer| peer.id != node.id && !self.cluster.is_cut(node.id, peer.id));
+        let is_heard = self.cluster.nodes().any(|peer| peer.id != node.id && !self.cluster.is_cut(node.id, peer.id));
         if is_stirred && self.told(&|told| matches!(told, Claim::TimesOut { .. })) == 0 {
             self.scene.held_until = if is_heard { at + self.timing.heartbeat } else { at };
         }
@@ -308,10 +255,7 @@ impl Telling<'_> {
         let id = node.id;
         let is_started = self.scene.gesture.first == ToldAct::Start(id) && self.scene.gesture.nodes.len() == 1;
         let claim = match *event {
-            Event::BecameFollower {
-                reason: FollowReason::Booted,
-                ..
-            } => {
+            Event::BecameFollower { reason: FollowReason::Booted, .. } => {
                 let Some(found) = &node.recovery else { return };
                 self.scene.behind.retain(|(other, _)| *other != id);
                 self.scene
@@ -320,46 +264,27 @@ impl Telling<'_> {
                 if !is_started {
                     return;
                 }
-                Claim::Back {
-                    node: id,
-                    has_log: found.last_index.0 > 0,
-                }
+                Claim::Back { node: id, has_log: found.last_index.0 > 0 }
             }
             Event::Membership(MembershipEvent::RejoinStarted) if is_started => Claim::Rejoins { node: id },
-            Event::BecameFollower {
-                leader: Some(leader),
-                term,
-                ..
-            } if self.scene.away.contains(&id)
-                && self.scene.leader == Some((leader, term))
-                && !matches!(self.scene.gesture.first, ToldAct::Call(_) | ToldAct::Admin(_)) =>
+            Event::BecameFollower { leader: Some(leader), term, .. }
+                if self.scene.away.contains(&id)
+                    && self.scene.leader == Some((leader, term))
+                    && !matches!(self.scene.gesture.first, ToldAct::Call(_) | ToldAct::Admin(_)) =>
             {
                 Claim::Follows { node: id, leader }
             }
             // What becomes of a person's write needs the place more.
-            Event::AppendRefused {
-                reason: AppendRefusal::Gap { last_index, .. },
-                ..
-            } if is_started && !self.calls.has_earlier(self.scene.action) => Claim::LogEnds {
-                node: id,
-                index: last_index.next(),
-            },
-            Event::Truncated {
-                from,
-                last,
-                our_term,
-                leader_term,
-            } if our_term != leader_term => {
+            Event::AppendRefused { reason: AppendRefusal::Gap { last_index, .. }, .. }
+                if is_started && !self.calls.has_earlier(self.scene.action) =>
+            {
+                Claim::LogEnds { node: id, index: last_index.next() }
+            }
+            Event::Truncated { from, last, our_term, leader_term } if our_term != leader_term => {
                 let confirmed = self.ledger.committed_write(from, our_term, self.cluster);
                 let claims = match confirmed {
-                    Some(write) => vec![Claim::Overwrites {
-                        node: id,
-                        index: from,
-                        write,
-                    }],
-                    None => self
-                        .calls
-                        .overwritten(id, our_term, from, last, self.cluster.drops_tail()),
+                    Some(write) => vec![Claim::Overwrites { node: id, index: from, write }],
+                    None => self.calls.overwritten(id, our_term, from, last, self.cluster.drops_tail()),
                 };
                 for claim in claims {
                     // One node stands for all that drop the same entry.
@@ -369,18 +294,10 @@ impl Telling<'_> {
                 }
                 return;
             }
-            Event::Ignored {
-                from: leader,
-                reason: IgnoreReason::ContradictsCommitted { index },
-            } => Claim::Protects {
-                node: id,
-                leader,
-                index,
-            },
-            Event::SnapshotInstalled {
-                last_included_index: index,
-                ..
-            } => Claim::GetsSnapshot { node: id, index },
+            Event::Ignored { from: leader, reason: IgnoreReason::ContradictsCommitted { index } } => {
+                Claim::Protects { node: id, leader, index }
+            }
+            Event::SnapshotInstalled { last_included_index: index, .. } => Claim::GetsSnapshot { node: id, index },
             _ => return,
         };
         self.draft(at, node.term(), Rank::Detail, 1, claim);
@@ -391,9 +308,7 @@ impl Telling<'_> {
         if let Some(claim) = self.waits.refuse(self.request, node.id, event) {
             self.draft(at, node.term(), Rank::Turn, usize::MAX, claim);
         } else if let Event::Membership(MembershipEvent::ConfigurationAdopted {
-            configuration,
-            went_back: false,
-            ..
+            configuration, went_back: false, ..
         }) = event
             && self.scene.leading.contains(&node.id)
             && let Some(request) = &self.request
@@ -409,12 +324,7 @@ impl Telling<'_> {
 pub(super) fn losers(cluster: &Cluster, rivals: &[NodeId], winner: NodeId, term: Term) -> Vec<NodeId> {
     let has_lost =
         |node: &&Node| node.id != winner && node.is_up() && node.term() <= term && node.role() != Some(Role::Leader);
-    cluster
-        .nodes()
-        .filter(has_lost)
-        .map(|node| node.id)
-        .filter(|id| rivals.contains(id))
-        .collect()
+    cluster.nodes().filter(has_lost).map(|node| node.id).filter(|id| rivals.contains(id)).collect()
 }
 
 /// Returns the term in which a statement makes a node candidate.
@@ -456,9 +366,6 @@ fn change_step(leader: NodeId, node: NodeId, configuration: &Configuration, clus
 /// Returns the votes for a leader and the number of voters, if its present configuration is simple and they are enough.
 fn counted_votes(leader: &Node, votes: &[NodeId]) -> Option<(usize, usize)> {
     let status = leader.status.as_ref()?;
-    let tally = leader
-        .vote_threshold
-        .count(&status.configuration, &|id| votes.contains(&id))
-        .weakest();
+    let tally = leader.vote_threshold.count(&status.configuration, &|id| votes.contains(&id)).weakest();
     (!status.configuration.is_joint && tally.is_enough()).then_some((tally.count, tally.all))
 }

@@ -36,11 +36,11 @@ impl Gesture {
     pub(super) fn of(acts: &[ToldAct], cluster: &Cluster) -> Gesture {
         // *Split the vote* switches extensions off only while its timers fire.
         let acts = match acts {
-            [
-                ToldAct::Set(Setting::Extensions),
-                timers @ ..,
-                ToldAct::Set(Setting::Extensions),
-            ] if matches!(timers, [ToldAct::FireTimer(_), ..]) => timers,
+            [ToldAct::Set(Setting::Extensions), timers @ .., ToldAct::Set(Setting::Extensions)]
+                if matches!(timers, [ToldAct::FireTimer(_), ..]) =>
+            {
+                timers
+            }
             _ => acts,
         };
         let (mut settings, mut cuts, mut repaired) = (Vec::new(), Vec::new(), Vec::new());
@@ -68,9 +68,7 @@ impl Gesture {
             settings,
             repairs: !repaired.is_empty(),
             leaves_cuts: cluster.nodes().map(|node| node.cut.len()).sum::<usize>() > repaired.len(),
-            isolated: cuts
-                .first()
-                .and_then(|&(from, to)| [from, to].into_iter().find(is_isolated)),
+            isolated: cuts.first().and_then(|&(from, to)| [from, to].into_iter().find(is_isolated)),
             cuts,
             repaired,
         }
@@ -83,10 +81,7 @@ impl Gesture {
 
     /// Reports whether the others no longer hear from a node because of this gesture.
     pub(super) fn silences(&self, id: NodeId) -> bool {
-        let stops = matches!(
-            self.first,
-            ToldAct::Crash(_) | ToldAct::Wipe(_) | ToldAct::SetPaused(_, true)
-        );
+        let stops = matches!(self.first, ToldAct::Crash(_) | ToldAct::Wipe(_) | ToldAct::SetPaused(_, true));
         (stops && self.nodes.contains(&id)) || self.isolated == Some(id)
     }
 
@@ -119,10 +114,7 @@ impl Gesture {
             ToldAct::Crash(_) if is_one => (format!("{nodes} crashes"), format!("You crashed {nodes}")),
             ToldAct::Crash(_) => (format!("{nodes} crash"), format!("You crashed {nodes}")),
             ToldAct::Start(_) if is_one => (format!("{nodes} starts"), format!("You started {nodes}")),
-            ToldAct::Start(_) => (
-                format!("{nodes} start"),
-                format!("You started {} nodes", self.nodes.len()),
-            ),
+            ToldAct::Start(_) => (format!("{nodes} start"), format!("You started {} nodes", self.nodes.len())),
             ToldAct::Wipe(_) => (format!("{nodes} wiped"), format!("You wiped the disk of {nodes}")),
             ToldAct::SetPaused(_, true) => (format!("{nodes} paused"), format!("You paused {nodes}")),
             ToldAct::SetPaused(_, false) => (format!("{nodes} resumed"), format!("You resumed {nodes}")),
@@ -183,11 +175,7 @@ fn heading_at_cut(action: &JournalAction, cluster: &Cluster) -> Option<String> {
     let (Operation::Write(Write::Push { item, .. }), [one, other]) = (action.call()?, &cluster.sides()[..]) else {
         return None;
     };
-    let large = if one.nodes.len() > other.nodes.len() {
-        one
-    } else {
-        other
-    };
+    let large = if one.nodes.len() > other.nodes.len() { one } else { other };
     if one.nodes.len() == other.nodes.len() || !strength(cluster, &large.nodes).is_enough() {
         None
     } else if large.nodes.contains(&action.beside?) {

@@ -57,19 +57,12 @@ pub fn headline(cluster: &Cluster) -> Headline {
         .max_by_key(|leader| (cluster.leader().is_some_and(|it| it.id == leader.id), leader.term()))
         .map(|leader| (leader.id, reach(leader)));
     let unseen = || {
-        let latest = cluster
-            .nodes()
-            .filter(|node| works(node))
-            .max_by_key(|node| node.term())?;
+        let latest = cluster.nodes().filter(|node| works(node)).max_by_key(|node| node.term())?;
         let leader = latest.status.as_ref()?.leader?;
         (has_unseen(cluster) && cluster.node(leader).is_none()).then(|| (leader, count(cluster, &|_| true)))
     };
     if let Some((leader, tally)) = seen.or_else(unseen) {
-        return Headline::Leads {
-            leader,
-            count: tally.count,
-            all: tally.all,
-        };
+        return Headline::Leads { leader, count: tally.count, all: tally.all };
     }
     // A node can ask for votes then, but the others have none to give.
     if lacks_data(cluster) {
@@ -83,9 +76,7 @@ pub fn headline(cluster: &Cluster) -> Headline {
         Some(candidate) => Headline::Election(candidate.id, cluster.nodes().filter(stands).count()),
         None => (cluster.leader())
             .filter(|leader| !reaches_majority(cluster, leader))
-            .map_or(Headline::NoLeader, |leader| {
-                Headline::OutOfReach(leader.id, lack(cluster, leader))
-            }),
+            .map_or(Headline::NoLeader, |leader| Headline::OutOfReach(leader.id, lack(cluster, leader))),
     }
 }
 

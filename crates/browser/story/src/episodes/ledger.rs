@@ -46,10 +46,7 @@ impl Ledger {
     pub(super) fn note(&mut self, now: Instant, cluster: &Cluster) {
         self.read_to.resize(cluster.nodes().count(), LogIndex::ZERO);
         for (position, node) in cluster.nodes().enumerate() {
-            let commit = node
-                .status
-                .as_ref()
-                .map_or(LogIndex::ZERO, |status| status.commit_index);
+            let commit = node.status.as_ref().map_or(LogIndex::ZERO, |status| status.commit_index);
             let before = std::mem::replace(&mut self.read_to[position], commit);
             let first = before.0.max(commit.0.saturating_sub(WRITES_MAX as u64)) + 1;
             for index in (first..=commit.0).map(LogIndex) {
@@ -90,10 +87,8 @@ impl Ledger {
     /// overwrite such an entry.
     pub(super) fn committed_write(&self, index: LogIndex, term: Term, cluster: &Cluster) -> Option<Write> {
         let id = self.writes.get(&index)?;
-        let has_it = |node: &&Node| {
-            node.entry(index)
-                .is_some_and(|entry| entry.term == term && write_id(entry) == Some(*id))
-        };
+        let has_it =
+            |node: &&Node| node.entry(index).is_some_and(|entry| entry.term == term && write_id(entry) == Some(*id));
         write_at(cluster.nodes().find(has_it)?, index).cloned()
     }
 
@@ -134,10 +129,7 @@ impl Ledger {
 
     /// Forgets the writes. The next reports bring back those that the rollback has kept.
     pub(super) fn roll_back(&mut self, at: Instant) {
-        *self = Ledger {
-            doubtful_since: self.doubtful_since.filter(|since| *since <= at),
-            ..Ledger::default()
-        };
+        *self = Ledger { doubtful_since: self.doubtful_since.filter(|since| *since <= at), ..Ledger::default() };
     }
 
     /// Reports whether a committed write may be lost.

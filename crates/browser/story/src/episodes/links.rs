@@ -48,18 +48,12 @@ fn direction(cuts: &[(NodeId, NodeId)], cluster: &Cluster) -> Option<Claim> {
 fn state_of_links(cluster: &Cluster) -> Claim {
     let sides = cluster.sides();
     let leader = cluster.leader().map(|leader| leader.id);
-    let own = sides
-        .iter()
-        .find(|side| leader.is_some_and(|id| side.nodes.contains(&id)));
+    let own = sides.iter().find(|side| leader.is_some_and(|id| side.nodes.contains(&id)));
     match leader.zip(own.map(|side| strength(cluster, &side.nodes))) {
-        Some((leader, voters)) if !voters.is_enough() => Claim::LeaderSplitOff {
-            leader,
-            count: voters.count,
-            all: voters.all,
-        },
-        _ if sides.is_empty() => Claim::Links {
-            cut: cut_links(cluster),
-        },
+        Some((leader, voters)) if !voters.is_enough() => {
+            Claim::LeaderSplitOff { leader, count: voters.count, all: voters.all }
+        }
+        _ if sides.is_empty() => Claim::Links { cut: cut_links(cluster) },
         _ => Claim::Split { sides: sides.len() },
     }
 }

@@ -25,10 +25,7 @@ impl LoadCount {
     }
 
     fn claim(self) -> Claim {
-        Claim::AnsweredMany {
-            count: self.count,
-            failed: self.failed,
-        }
+        Claim::AnsweredMany { count: self.count, failed: self.failed }
     }
 
     /// Reports whether this total deserves a further sentence in the episode of its load. The last place is for the first failure.

@@ -55,23 +55,16 @@ impl News {
     /// Keeps an event if a sentence may need it. Frequent ones are needed only while an episode `is_open`.
     pub(super) fn add(&mut self, node: NodeId, at: Instant, reported: &NodeEvent, is_open: bool) {
         let (first, last, copies) = match reported {
-            NodeEvent::Sent {
-                summary: MessageSummary::Append { first, last, .. },
-                ..
-            } if is_open => (*first, *last, &[][..]),
+            NodeEvent::Sent { summary: MessageSummary::Append { first, last, .. }, .. } if is_open => {
+                (*first, *last, &[][..])
+            }
             NodeEvent::Raft(Event::CommitAdvanced { from, to, copies }) if !copies.is_empty() => {
                 (from.next(), *to, &copies[..])
             }
             NodeEvent::Raft(event) => return self.add_event(node, at, event, is_open),
             _ => return,
         };
-        let step = Step {
-            at,
-            leader: node,
-            first,
-            last,
-            copies: copies.to_vec(),
-        };
+        let step = Step { at, leader: node, first, last, copies: copies.to_vec() };
         if !copies.is_empty() && self.commits.len() < EVENTS_MAX {
             self.commits.push(step.clone());
         }
@@ -87,14 +80,8 @@ impl News {
             Event::BecameFollower { .. }
             | Event::BecamePreCandidate { .. }
             | Event::VoteRefused { .. }
-            | Event::AppendRefused {
-                reason: AppendRefusal::Gap { .. },
-                ..
-            }
-            | Event::Ignored {
-                reason: IgnoreReason::ContradictsCommitted { .. },
-                ..
-            }
+            | Event::AppendRefused { reason: AppendRefusal::Gap { .. }, .. }
+            | Event::Ignored { reason: IgnoreReason::ContradictsCommitted { .. }, .. }
             | Event::SnapshotInstalled { .. }
             | Event::ReadConfirmed { .. }
             | Event::Leadership(_)
@@ -123,9 +110,7 @@ impl News {
 
     /// Removes the events in which a leader resigns because no majority answers, logs conflict, or a request fails. Returns them.
     pub(super) fn take_losses(&mut self) -> Vec<(Instant, NodeId, Event)> {
-        self.events
-            .extract_if(.., |(.., event)| is_loss(event) || is_walk(event))
-            .collect()
+        self.events.extract_if(.., |(.., event)| is_loss(event) || is_walk(event)).collect()
     }
 
     /// Reports whether a further event may get an episode of its own.
@@ -164,37 +149,18 @@ impl News {
             Event::BecameLeader { term: other, .. } => (*then, *other) != (at, term),
             _ => *then > at,
         });
-        Some(Election {
-            leader,
-            term,
-            is_alone,
-            rivals,
-            began,
-            at,
-            ended,
-        })
+        Some(Election { leader, term, is_alone, rivals, began, at, ended })
     }
 }
 
 fn is_walk(event: &Event) -> bool {
-    matches!(
-        event,
-        Event::Backtracked { .. }
-            | Event::AppendRefused {
-                reason: AppendRefusal::Mismatch { .. },
-                ..
-            }
-    )
+    matches!(event, Event::Backtracked { .. } | Event::AppendRefused { reason: AppendRefusal::Mismatch { .. }, .. })
 }
 
 fn is_loss(event: &Event) -> bool {
     is_refusal(event)
         || matches!(
             event,
-            Event::Truncated { .. }
-                | Event::BecameFollower {
-                    reason: FollowReason::NoMajority { .. },
-                    ..
-                }
+            Event::Truncated { .. } | Event::BecameFollower { reason: FollowReason::NoMajority { .. }, .. }
         )
 }

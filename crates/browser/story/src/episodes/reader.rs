@@ -42,10 +42,7 @@ impl Story {
     pub fn place_at(&self, at: Instant) -> Option<Place> {
         let episode = self.episodes.iter().rfind(|episode| episode.began <= at)?;
         let last = episode.sentences.iter().rposition(|sentence| sentence.at <= at);
-        Some(Place {
-            episode: episode.number,
-            told: last.map_or(0, |position| position + 1),
-        })
+        Some(Place { episode: episode.number, told: last.map_or(0, |position| position + 1) })
     }
 
     /// Returns the end of the last episode, or `now` while it is open.
@@ -76,10 +73,7 @@ impl Story {
     fn places(&self) -> impl DoubleEndedIterator<Item = (Place, Instant)> {
         self.episodes.iter().flat_map(|episode| {
             episode.sentences.iter().enumerate().map(|(position, sentence)| {
-                let place = Place {
-                    episode: episode.number,
-                    told: position + 1,
-                };
+                let place = Place { episode: episode.number, told: position + 1 };
                 (place, sentence.at)
             })
         })
@@ -100,11 +94,7 @@ pub struct Reader {
 impl Reader {
     /// Starts at a place whose sentence needs no more time.
     pub fn new(place: Place) -> Reader {
-        Reader {
-            place,
-            wait_ms: 0.0,
-            shown_wall_ms: None,
-        }
+        Reader { place, wait_ms: 0.0, shown_wall_ms: None }
     }
 
     /// Returns the place that the page must show.

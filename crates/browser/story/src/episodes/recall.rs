@@ -93,11 +93,7 @@ impl Story {
                 .calls
                 .open
                 .iter()
-                .map(|call| RecalledCall {
-                    id: call.id,
-                    beside: call.beside,
-                    entry: call.entry,
-                })
+                .map(|call| RecalledCall { id: call.id, beside: call.beside, entry: call.entry })
                 .collect(),
             unfinished: self.unfinished(untold_load),
             hidden_writes,
@@ -117,12 +113,7 @@ impl Story {
         if self.waits == Waits::default() && self.load_total.is_none() && untold_load == LoadCount::default() {
             return request.map_or(Unfinished::Nothing, Unfinished::Request);
         }
-        Unfinished::More {
-            request,
-            waits: self.waits.clone(),
-            follows_load: self.load_total.is_some(),
-            untold_load,
-        }
+        Unfinished::More { request, waits: self.waits.clone(), follows_load: self.load_total.is_some(), untold_load }
     }
 
     /// Takes over the memory of another story. This one must have the open calls already.
@@ -135,12 +126,7 @@ impl Story {
         match recall.unfinished.clone() {
             Unfinished::Nothing => {}
             Unfinished::Request(request) => self.request = Some(request),
-            Unfinished::More {
-                request,
-                waits,
-                follows_load,
-                untold_load,
-            }
+            Unfinished::More { request, waits, follows_load, untold_load }
             | Unfinished::WithReads(request, waits, follows_load, untold_load, _) => {
                 self.request = request;
                 self.waits = waits;

@@ -28,10 +28,7 @@ impl Story {
         waits.ended_calls.extend(self.calls.open.drain(..).map(EndedCall::of));
         self.forget_unfinished();
         self.waits = waits;
-        self.said = Said {
-            anything: self.said.anything,
-            ..Said::default()
-        };
+        self.said = Said { anything: self.said.anything, ..Said::default() };
         self.new_load = LoadCount::default();
         self.remembered_at = Some(now);
         self.ledger.roll_back(now);

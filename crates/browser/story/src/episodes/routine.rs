@@ -43,11 +43,7 @@ impl Routine {
                 C::Gone { .. }
                     | C::TimesOut { .. }
                     | C::Stands { .. }
-                    | C::Wins {
-                        is_retry: false,
-                        unwon: None,
-                        ..
-                    }
+                    | C::Wins { is_retry: false, unwon: None, .. }
                     | C::GoesOn { .. }
                     | C::NothingLost { .. }
             ),
@@ -68,10 +64,7 @@ impl Story {
     pub fn is_known(&self, episode: &Episode) -> bool {
         let was_told = |earlier: &&Episode| {
             let is_whole = earlier.sentences.last().is_some_and(|last| {
-                matches!(
-                    last.claim,
-                    Claim::Done { .. } | Claim::GoesOn { .. } | Claim::NothingLost { .. }
-                )
+                matches!(last.claim, Claim::Done { .. } | Claim::GoesOn { .. } | Claim::NothingLost { .. })
             });
             earlier.number < episode.number
                 && (earlier.routine, earlier.author) == (episode.routine, episode.author)

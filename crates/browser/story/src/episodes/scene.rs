@@ -210,18 +210,11 @@ impl Telling<'_> {
             ToldAct::Start(_) if nodes.len() > 1 && all(&Node::runs) => Some(Claim::Start { nodes }),
             ToldAct::Recover => Some(Claim::Recovered),
             ToldAct::CancelChange => Some(Claim::Cancelled),
-            ToldAct::Message(message, to, action) => Some(Claim::Altered {
-                from: message.from,
-                to,
-                action,
-            }),
-            ToldAct::Link { .. } => gesture.isolated.map(|node| Claim::CutOff {
-                node,
-                led: Some(node) == leader,
-            }),
-            ToldAct::Call(ref operation @ ftqueue::Operation::Read(_)) => Some(Claim::OnlyReads {
-                operation: operation.clone(),
-            }),
+            ToldAct::Message(message, to, action) => Some(Claim::Altered { from: message.from, to, action }),
+            ToldAct::Link { .. } => gesture.isolated.map(|node| Claim::CutOff { node, led: Some(node) == leader }),
+            ToldAct::Call(ref operation @ ftqueue::Operation::Read(_)) => {
+                Some(Claim::OnlyReads { operation: operation.clone() })
+            }
             ToldAct::Crash(_)
             | ToldAct::Start(_)
             | ToldAct::Wipe(_)
@@ -282,12 +275,7 @@ impl Telling<'_> {
         let back = back.max_by_key(|node| node.term())?;
         let (node, term) = (back.id, back.term());
         let claim = match back.role()? {
-            Role::Candidate if term > behind => Claim::RaisedTerm {
-                node,
-                term,
-                leader: id,
-                behind,
-            },
+            Role::Candidate if term > behind => Claim::RaisedTerm { node, term, leader: id, behind },
             Role::PreCandidate if term == behind => Claim::KeptTerm { node, term },
             _ => return None,
         };
@@ -302,9 +290,7 @@ impl Telling<'_> {
     /// Counts the sentences of a kind that are told or drafted.
     pub(super) fn told(&self, is_kind: &dyn Fn(&Claim) -> bool) -> usize {
         let told = self.episode.sentences.iter().map(|sentence| &sentence.claim);
-        told.chain(self.drafts.iter().map(|draft| &draft.3))
-            .filter(|claim| is_kind(claim))
-            .count()
+        told.chain(self.drafts.iter().map(|draft| &draft.3)).filter(|claim| is_kind(claim)).count()
     }
 
     /// Drafts a sentence about an event, unless the episode has `limit` of its kind.
@@ -349,8 +335,5 @@ impl Telling<'_> {
 
 /// Reports whether the log of a node survives a crash.
 pub fn keeps_log(node: &Node) -> bool {
-    matches!(
-        node.storage,
-        Some(Storage::Opfs | Storage::Tab { .. } | Storage::Process { in_memory: false, .. })
-    )
+    matches!(node.storage, Some(Storage::Opfs | Storage::Tab { .. } | Storage::Process { in_memory: false, .. }))
 }

@@ -32,13 +32,7 @@ impl Telling<'_> {
             && node.last_index() < index
             && before.iter().any(|entry| (entry.0, entry.1) == (id, index))
         {
-            self.draft(
-                self.now,
-                node.term(),
-                Rank::Detail,
-                1,
-                Claim::Forgets { node: id, index },
-            );
+            self.draft(self.now, node.term(), Rank::Detail, 1, Claim::Forgets { node: id, index });
         }
         new.retain(|entry| before.binary_search(entry).is_err());
         for entries in new.chunk_by(|one, next| one.0 == next.0) {
@@ -47,12 +41,7 @@ impl Telling<'_> {
                 continue;
             };
             let claim = match status.leader {
-                _ if status.role == Role::Leader => Claim::Adds {
-                    leader: node,
-                    first,
-                    last,
-                    term,
-                },
+                _ if status.role == Role::Leader => Claim::Adds { leader: node, first, last, term },
                 Some(leader) => Claim::Copies {
                     node,
                     leader,
@@ -71,7 +60,5 @@ impl Telling<'_> {
 fn other_index(cluster: &Cluster, (node, index): (NodeId, LogIndex), leader: NodeId) -> Option<LogIndex> {
     let (entry, leader) = (cluster.node(node)?.entry(index)?, cluster.node(leader)?);
     let mut indexes = (index.0..=leader.last_index().0).map(LogIndex);
-    indexes
-        .find(|own| leader.entry(*own) == Some(entry))
-        .filter(|own| *own != index)
+    indexes.find(|own| leader.entry(*own) == Some(entry)).filter(|own| *own != index)
 }

@@ -36,10 +36,9 @@ impl StaleReads {
     /// Notes an event of a node. The cluster does not have its report yet.
     pub(super) fn observe(&mut self, id: NodeId, event: &NodeEvent, ledger: &Ledger, cluster: &Cluster) {
         match event {
-            NodeEvent::Requested {
-                request,
-                operation: Some(operation @ Operation::Read(read)),
-            } if !cluster.follows_raft() => {
+            NodeEvent::Requested { request, operation: Some(operation @ Operation::Read(read)) }
+                if !cluster.follows_raft() =>
+            {
                 self.waiting.retain(|it| (it.node, it.request) != (id, *request));
                 let Some(node) = cluster.node(id).filter(|node| node.role() == Some(Role::Leader)) else {
                     return;
@@ -68,13 +67,9 @@ impl StaleReads {
                 }
             }
             NodeEvent::Replied { request, reply } => {
-                let reads = self
-                    .waiting
-                    .extract_if(.., |it| (it.node, it.request) == (id, *request));
+                let reads = self.waiting.extract_if(.., |it| (it.node, it.request) == (id, *request));
                 let is_missed = |read: &EndangeredRead| {
-                    cluster
-                        .node(id)
-                        .is_some_and(|node| !has_applied(node, read.index, read.id))
+                    cluster.node(id).is_some_and(|node| !has_applied(node, read.index, read.id))
                 };
                 self.answered.extend(reads.filter(is_missed).map(|read| (read, *reply)));
             }
@@ -95,10 +90,7 @@ impl StaleReads {
 
     /// Returns the statements about the first stale answer since the last update.
     pub(super) fn find(&self, cluster: &Cluster) -> Vec<Claim> {
-        let mut all = self
-            .answered
-            .iter()
-            .filter_map(|(read, reply)| read.claims(*reply, cluster));
+        let mut all = self.answered.iter().filter_map(|(read, reply)| read.claims(*reply, cluster));
         all.next().unwrap_or_default()
     }
 }
@@ -108,11 +100,7 @@ impl EndangeredRead {
     fn claims(&self, reply: Reply, cluster: &Cluster) -> Option<Vec<Claim>> {
         let Reply::Answered(result) = reply else { return None };
         let (node, index, own) = (self.node, self.index, cluster.node(self.node)?);
-        let stale = Claim::ReadsStale {
-            node,
-            operation: self.operation.clone(),
-            result,
-        };
+        let stale = Claim::ReadsStale { node, operation: self.operation.clone(), result };
         if matches!(result, Ok(Answer::Item(_))) && self.write.pushes().is_some() {
             return None;
         }
@@ -121,11 +109,7 @@ impl EndangeredRead {
             return Some(vec![Claim::Unapplied { node, index, write }, stale]);
         }
         // Without this rule, a node answers first, and applies the write in the same step.
-        let queue = own
-            .queues
-            .queues
-            .iter()
-            .find(|queue| Some(queue.qid) == self.operation.qid())?;
+        let queue = own.queues.queues.iter().find(|queue| Some(queue.qid) == self.operation.qid())?;
         let is_current = match result {
             Ok(Answer::Size(size)) => size == queue.size,
             Ok(Answer::Item(item)) => queue.items.first() == Some(&item),

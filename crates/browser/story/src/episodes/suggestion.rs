@@ -154,9 +154,7 @@ pub fn as_in_paper(features: Features) -> Features {
 ///
 /// It is empty if no tie can come of that. Of three nodes, for example, the leader's vote would give one of the other two a majority.
 pub fn tying_nodes(cluster: &Cluster) -> Vec<NodeId> {
-    let voters = cluster
-        .nodes()
-        .filter(|node| works(node) && node.standing == Standing::Voter);
+    let voters = cluster.nodes().filter(|node| works(node) && node.standing == Standing::Voter);
     let (leaders, others): (Vec<_>, Vec<_>) = voters.partition(|node| node.role() == Some(Role::Leader));
     let can_tie = shortage(cluster).is_none() && others.len() > 1 && 1 + leaders.len() < cluster.tally(&works).needed;
     others.iter().filter(|_| can_tie).map(|node| node.id).collect()
@@ -337,9 +335,7 @@ impl Tried {
         if let Some(next) = leader.filter(|_| is_toy).and_then(|_| self.against_extensions(cluster)) {
             return Some(next);
         }
-        let has_tried_all = [Step::Push, Step::Crash, Step::Cut]
-            .into_iter()
-            .all(|step| self.has(step));
+        let has_tried_all = [Step::Push, Step::Crash, Step::Cut].into_iter().all(|step| self.has(step));
         if has_tried_all && has_held && leader.is_some() && !self.has(Step::Dare) {
             return Some(Suggestion::TakeRule);
         }
@@ -353,9 +349,7 @@ impl Tried {
         // A node that has failed by itself would probably fail again.
         let is_down = |node: &&Node| node.power == RunState::Off || (!has_majority && !node.runs());
         let mut down = cluster.members_only().filter(is_down);
-        let missed = self
-            .missed
-            .filter(|_| is_toy && leader.is_some() && !self.has(Step::Miss));
+        let missed = self.missed.filter(|_| is_toy && leader.is_some() && !self.has(Step::Miss));
         match (down.next(), down.next(), missed) {
             (Some(node), None, Some(missed)) => return Some(Suggestion::PushMany(node.id, MANY - missed)),
             (Some(node), None, None) => return Some(Suggestion::Start(node.id)),
@@ -388,30 +382,17 @@ impl Tried {
         };
         let steps = [
             (Step::Push, Some(Suggestion::Push)),
-            (
-                Step::CrashLeader,
-                can_crash.then_some(Suggestion::CrashLeader(leader.id)),
-            ),
+            (Step::CrashLeader, can_crash.then_some(Suggestion::CrashLeader(leader.id))),
             (Step::Cut, (can_cut && can_spare).then_some(Suggestion::Cut)),
             (Step::Disturb, disturb(false).filter(|_| features.pre_vote)),
-            (
-                Step::Isolate,
-                (is_toy && can_spare).then_some(Suggestion::Isolate(leader.id)),
-            ),
+            (Step::Isolate, (is_toy && can_spare).then_some(Suggestion::Isolate(leader.id))),
             (Step::Transfer, follower.map(Suggestion::Transfer)),
-            (
-                Step::Wipe,
-                follower
-                    .filter(|_| is_toy && has_disks && can_forget)
-                    .map(Suggestion::Wipe),
-            ),
+            (Step::Wipe, follower.filter(|_| is_toy && has_disks && can_forget).map(Suggestion::Wipe)),
             (Step::Pop, (is_toy && has_items).then_some(Suggestion::Pop)),
             (Step::Add, can_add.then_some(Suggestion::AddNode)),
             (Step::Remove, remove),
         ];
-        let open = steps
-            .into_iter()
-            .find_map(|(step, suggestion)| suggestion.filter(|_| !self.has(step)));
+        let open = steps.into_iter().find_map(|(step, suggestion)| suggestion.filter(|_| !self.has(step)));
         Some(continuation.or(open).unwrap_or(Suggestion::Learn))
     }
 

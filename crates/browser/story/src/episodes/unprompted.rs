@@ -21,11 +21,7 @@ impl Story {
         if may_end {
             self.tell_ended_calls(now, cluster);
         }
-        let wait = if is_cut_short {
-            Duration(0)
-        } else {
-            self.timing.election_min
-        };
+        let wait = if is_cut_short { Duration(0) } else { self.timing.election_min };
         let mut stale_read = self.news.reads.find(cluster);
         if stale_read.last().is_some_and(|read| self.has_just_told(read)) {
             stale_read.clear();
@@ -43,9 +39,7 @@ impl Story {
             if !claims.is_empty() {
                 self.add_closed(now, title, "", self.recall(cluster));
             }
-            claims
-                .into_iter()
-                .for_each(|claim| self.add_sentence(now, cluster.term(), claim));
+            claims.into_iter().for_each(|claim| self.add_sentence(now, cluster.term(), claim));
         }
         if may_end && let Some(request) = self.request.take_if(|open| open.is_fulfilled(cluster)) {
             self.waits.add_request(request);
@@ -54,19 +48,9 @@ impl Story {
             && let recall = self.recall(cluster)
             && let Some(claim) = self.calls.take_answer(None, true, cluster)
         {
-            let is_given_up = matches!(
-                claim,
-                Claim::Answered {
-                    result: Err(Failure::OutcomeUnknown | Failure::Cancelled),
-                    ..
-                }
-            );
-            self.add_closed(
-                now,
-                if is_given_up { "request given up" } else { "late answer" },
-                "",
-                recall,
-            );
+            let is_given_up =
+                matches!(claim, Claim::Answered { result: Err(Failure::OutcomeUnknown | Failure::Cancelled), .. });
+            self.add_closed(now, if is_given_up { "request given up" } else { "late answer" }, "", recall);
             self.add_sentence(now, cluster.term(), claim);
         }
         if may_end && !is_cut_short {
@@ -96,10 +80,8 @@ impl Story {
         let steps = std::mem::take(&mut self.news.commits);
         let mut all = steps.iter().filter_map(|step| {
             // Without some rule, such a leader can commit a whole load.
-            let is_called = |call: &Call| {
-                call.entry
-                    .is_some_and(|(_, index)| (step.first..=step.last).contains(&index))
-            };
+            let is_called =
+                |call: &Call| call.entry.is_some_and(|(_, index)| (step.first..=step.last).contains(&index));
             let leader = cluster.node(step.leader)?;
             (cluster.follows_raft() || self.calls.open.iter().any(is_called))
                 .then(|| commit_claims(cluster, leader, step, false))
@@ -110,10 +92,7 @@ impl Story {
     /// Tells the step of a leader's walk back, if the event is one. All steps of a walk share an episode.
     fn tell_walk(&mut self, at: Instant, node: NodeId, event: &Event, recall: Recall, cluster: &Cluster) {
         let last = self.episodes.last().filter(|last| last.author.is_none());
-        let told = last
-            .into_iter()
-            .flat_map(|last| &last.sentences)
-            .map(|told| &told.claim);
+        let told = last.into_iter().flat_map(|last| &last.sentences).map(|told| &told.claim);
         let steps = Vec::from_iter(told.filter(|claim| claim.walker().is_some()));
         if let Some(claim) = next_step(&steps, true, node, event, cluster) {
             if steps.is_empty() {
@@ -150,15 +129,9 @@ impl Story {
     }
 
     fn tell_election(&mut self, won: &Election, now: Instant, cluster: &Cluster) {
-        let Election {
-            leader, term, is_alone, ..
-        } = *won;
+        let Election { leader, term, is_alone, .. } = *won;
         // The first screen has room for one sentence.
-        let nodes = if self.said.anything {
-            losers(cluster, &won.rivals, leader, term)
-        } else {
-            Vec::new()
-        };
+        let nodes = if self.said.anything { losers(cluster, &won.rivals, leader, term) } else { Vec::new() };
         self.add_closed(won.began, &format!("{leader} is elected"), "", self.recall(cluster));
         self.add_sentence(won.at, term, Claim::Elected { leader, term, is_alone });
         if let Some(last) = self.episodes.last_mut() {
@@ -193,13 +166,9 @@ impl Story {
                     self.add_closed(at, &format!("{node} stops leading"), "", recall);
                     self.add_sentence(at, term, Claim::StepsDown { node, newer: None });
                 }
-                Event::Truncated {
-                    from,
-                    last,
-                    our_term,
-                    leader_term,
-                } if our_term != leader_term
-                    && !self.said.dropped.is_some_and(|told| (from..=last).contains(&told)) =>
+                Event::Truncated { from, last, our_term, leader_term }
+                    if our_term != leader_term
+                        && !self.said.dropped.is_some_and(|told| (from..=last).contains(&told)) =>
                 {
                     self.add_closed(at, "entries replaced", "", recall);
                     for claim in self.calls.overwritten(node, our_term, from, last, cluster.drops_tail()) {

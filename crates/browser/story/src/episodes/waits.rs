@@ -104,8 +104,7 @@ impl Waits {
     /// Forgets what needs no sentence: a node that is no member any more, and a transfer that an election has ended.
     pub(super) fn forget_needless(&mut self, cluster: &Cluster) {
         self.lagging.retain(|id| cluster.node(*id).is_some_and(Node::is_member));
-        self.requests
-            .retain(|request| !(goals(&request.body).is_empty() && request.is_fulfilled(cluster)));
+        self.requests.retain(|request| !(goals(&request.body).is_empty() && request.is_fulfilled(cluster)));
     }
 
     /// Returns the title and the sentence of an ending that has come true. [`Waits::note`] ends its wait.
@@ -114,28 +113,17 @@ impl Waits {
             return None;
         }
         let leader = steady_leader(cluster)?;
-        if let Some(claim) = self
-            .requests
-            .iter()
-            .find_map(|request| request.outcome(cluster, leader))
-        {
+        if let Some(claim) = self.requests.iter().find_map(|request| request.outcome(cluster, leader)) {
             return Some(("change done", claim));
         }
         if self.lacks_leader {
             let team = team(cluster, leader);
-            let claim = Claim::GoesOn {
-                leader: leader.id,
-                count: team.count,
-                all: team.all,
-            };
+            let claim = Claim::GoesOn { leader: leader.id, count: team.count, all: team.all };
             return Some(("back at work", claim));
         }
         let mut lagging = self.lagging.iter().filter_map(|id| cluster.node(*id));
         let node = lagging.find(|node| node.id != leader.id && has_caught_up(cluster, leader, node))?;
-        let claim = Claim::Level {
-            node: node.id,
-            leader: leader.id,
-        };
+        let claim = Claim::Level { node: node.id, leader: leader.id };
         Some(("caught up", claim))
     }
 }
@@ -171,12 +159,7 @@ impl Request {
             return None;
         }
         let voters = cluster.tally_for(leader, &|_| true);
-        Some(Claim::Members {
-            node,
-            standing,
-            needed: voters.needed,
-            voters: voters.all,
-        })
+        Some(Claim::Members { node, standing, needed: voters.needed, voters: voters.all })
     }
 }
 

@@ -19,12 +19,7 @@ impl Telling<'_> {
         let all = told.chain(self.drafts.iter().map(|draft| &draft.3));
         let steps = Vec::from_iter(all.filter(|claim| claim.walker().is_some()));
         let walker = steps.last().and_then(|last| last.walker());
-        let is_over = |id| {
-            cluster
-                .node(id)
-                .zip(cluster.leader())
-                .is_none_or(|(it, leader)| !conflicts(it, leader))
-        };
+        let is_over = |id| cluster.node(id).zip(cluster.leader()).is_none_or(|(it, leader)| !conflicts(it, leader));
         let is_refusal = matches!(event, Event::AppendRefused { .. });
         // Nobody could follow a walk whose beginning was not told.
         let may_begin = is_refusal && !self.scene.refusers.contains(&node.id) && walker.is_none_or(is_over);
@@ -33,9 +28,7 @@ impl Telling<'_> {
         if is_refusal && !self.scene.refusers.contains(&node.id) {
             self.scene.refusers.push(node.id);
         }
-        claim
-            .map(|it| self.draft(at, node.term(), Rank::Detail, usize::MAX, it))
-            .is_some()
+        claim.map(|it| self.draft(at, node.term(), Rank::Detail, usize::MAX, it)).is_some()
     }
 }
 
@@ -51,11 +44,9 @@ pub(super) fn next_step(
         _ if steps.len() >= STEPS_MAX => None,
         (&Event::AppendRefused { leader, reason }, last) => {
             let (index, terms) = match reason {
-                AppendRefusal::Mismatch {
-                    prev_log_index,
-                    prev_log_term,
-                    our_term,
-                } if our_term != prev_log_term => (prev_log_index, Some((our_term, prev_log_term))),
+                AppendRefusal::Mismatch { prev_log_index, prev_log_term, our_term } if our_term != prev_log_term => {
+                    (prev_log_index, Some((our_term, prev_log_term)))
+                }
                 // A log that is only short needs no walk.
                 AppendRefusal::Gap { prev_log_index, .. } if conflicts(cluster.node(id)?, cluster.node(leader)?) => {
                     (prev_log_index, None)
@@ -67,21 +58,11 @@ pub(super) fn next_step(
                 Some(_) => false,
                 None => may_begin && cluster.are_linked(id, leader),
             };
-            is_next.then_some(Claim::Differs {
-                node: id,
-                leader,
-                index,
-                terms,
-            })
+            is_next.then_some(Claim::Differs { node: id, leader, index, terms })
         }
-        (
-            &Event::Backtracked {
-                follower, next_index, ..
-            },
-            Some(&&Claim::Differs {
-                node, leader, index, ..
-            }),
-        ) if (follower, id) == (node, leader) && next_index <= index => {
+        (&Event::Backtracked { follower, next_index, .. }, Some(&&Claim::Differs { node, leader, index, .. }))
+            if (follower, id) == (node, leader) && next_index <= index =>
+        {
             let index = next_index.prev();
             Some(Claim::GoesBack { leader, node, index })
         }

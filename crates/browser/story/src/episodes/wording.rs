@@ -57,11 +57,7 @@ fn text(claim: &Claim) -> String {
             format!("One direction is cut: from {} to {}.", named(from), named(to))
         }
         C::OneWay { from, to } => {
-            format!(
-                "Messages from {} to {} get lost. The reverse still works.",
-                named(from),
-                named(to)
-            )
+            format!("Messages from {} to {} get lost. The reverse still works.", named(from), named(to))
         }
         C::LinkedOnly { node, peers } => format!("{node} now exchanges messages only with {}.", named(peers)),
         C::Mended { one, other } => format!("{one} and {other} can reach each other again."),
@@ -79,13 +75,7 @@ fn text(claim: &Claim) -> String {
         },
         C::Set(setting) => settings::new_values(*setting),
 
-        C::TimesOut {
-            node,
-            is_first,
-            is_unheard,
-            is_alone,
-            term,
-        } => {
+        C::TimesOut { node, is_first, is_unheard, is_alone, term } => {
             let cause = if *is_first {
                 format!("{node}’s timer runs out first.")
             } else {
@@ -109,35 +99,21 @@ fn text(claim: &Claim) -> String {
             Objection::HearsLeader => format!("{voter} says no to {candidate}: it has just heard from the leader."),
             Objection::NewerLog => format!("{voter} says no to {candidate}: its own log is newer."),
         },
-        C::Wins {
-            leader,
-            term,
-            is_retry,
-            unwon,
-            votes: Some((count, all @ 2..)),
-        } => {
+        C::Wins { leader, term, is_retry, unwon, votes: Some((count, all @ 2..)) } => {
             if let Some(unwon) = unwon {
                 let unwon = unwon.0;
                 format!("Term {unwon} had no winner. {leader} gets {count} of {all} votes and becomes leader.")
             } else if *is_retry {
-                format!(
-                    "In term {}, {leader} gets {count} of {all} votes and becomes leader.",
-                    term.0
-                )
+                format!("In term {}, {leader} gets {count} of {all} votes and becomes leader.", term.0)
             } else {
                 format!("{leader} gets {count} of {all} votes and becomes leader.")
             }
         }
-        C::Elected {
-            leader, is_alone: true, ..
-        } => format!("{leader} elects itself and becomes leader."),
+        C::Elected { leader, is_alone: true, .. } => format!("{leader} elects itself and becomes leader."),
         C::Wins { leader, .. } | C::Elected { leader, .. } => format!("{leader} wins the election and becomes leader."),
         C::StepsDown { node, newer: Some(_) } => format!("{node} hears of a newer term, and stops leading."),
         C::StepsDown { node, newer: None } => format!("{node} hears from no majority, and stops leading."),
-        C::StillBelieves {
-            node,
-            is_harmless: true,
-        } => {
+        C::StillBelieves { node, is_harmless: true } => {
             format!("{node} still believes that it leads. Without a majority, it can commit nothing new.")
         }
         C::StillBelieves { node, .. } => format!("{node} has been replaced, but still believes that it leads."),
@@ -164,25 +140,13 @@ fn text(claim: &Claim) -> String {
         C::Replaces { node, index } => {
             format!("{node} replaces entry {index}, because the leader has another entry there.")
         }
-        C::Adds {
-            leader,
-            first,
-            last,
-            term,
-        } if first == last => format!("{leader} adds entry {first} to its log, in {term}."),
-        C::Adds {
-            leader,
-            first,
-            last,
-            term,
-        } => format!("{leader} adds entries {first} to {last} to its log, in {term}."),
-        C::Copies {
-            node,
-            leader,
-            first,
-            last,
-            elsewhere,
-        } => match elsewhere {
+        C::Adds { leader, first, last, term } if first == last => {
+            format!("{leader} adds entry {first} to its log, in {term}.")
+        }
+        C::Adds { leader, first, last, term } => {
+            format!("{leader} adds entries {first} to {last} to its log, in {term}.")
+        }
+        C::Copies { node, leader, first, last, elsewhere } => match elsewhere {
             Some(index) => format!("{node} stores entry {index} of {leader} in the wrong place, as its entry {first}."),
             None if first == last => format!("{node} gets its entry {first} from {leader}."),
             None => format!("{node} gets its entries {first} to {last} from {leader}."),
@@ -199,9 +163,7 @@ fn text(claim: &Claim) -> String {
             format!("{node} ignores {leader}: it knows that its own entry is committed.")
         }
         C::GetsSnapshot { node, .. } => format!("{node} is so far behind that it gets a snapshot."),
-        C::CaughtUp {
-            nodes, missed, pushes, ..
-        } => match (&nodes[..], pushes, missed) {
+        C::CaughtUp { nodes, missed, pushes, .. } => match (&nodes[..], pushes, missed) {
             ([node], 1, _) => format!("{node} has caught up. The leader sent the push that it lacked."),
             ([node], 2.., _) => format!("{node} has caught up. The leader sent the {pushes} pushes that it lacked."),
             ([node], _, 1) => format!("{node} has caught up. The leader sent the entry that it lacked."),
@@ -209,9 +171,7 @@ fn text(claim: &Claim) -> String {
             _ => format!("{} have caught up. The leader sent what they lacked.", named(nodes)),
         },
 
-        C::Written {
-            leader, write, is_sent, ..
-        } => {
+        C::Written { leader, write, is_sent, .. } => {
             let what = subject(write);
             if *is_sent {
                 format!("{leader} stores {what} and sends copies.")
@@ -226,14 +186,7 @@ fn text(claim: &Claim) -> String {
         C::Committed { copies, all, .. } => {
             format!("A majority, {copies} of {all}, has stored it. It is committed.")
         }
-        C::Commits {
-            leader,
-            index,
-            write,
-            copies,
-            all,
-            is_replaced,
-        } => {
+        C::Commits { leader, index, write, copies, all, is_replaced } => {
             // A new leader can commit the entry of a queue that was asked for long ago.
             let is_named = |write: &&Write| !matches!(write, Write::CreateQueue { .. });
             let what = (write.as_ref().filter(is_named)).map_or_else(|| format!("entry {index}"), subject);
@@ -248,36 +201,18 @@ fn text(claim: &Claim) -> String {
         }
         C::SuccessorHas { node, .. } => format!("The newer leader, {node}, has this entry, too."),
         C::Unapplied { node, write, .. } => {
-            format!(
-                "“{}” is committed, but {node} has not applied it.",
-                name(&Operation::Write(write.clone()))
-            )
+            format!("“{}” is committed, but {node} has not applied it.", name(&Operation::Write(write.clone())))
         }
-        C::ReadsStale {
-            node,
-            operation,
-            result,
-        } => {
+        C::ReadsStale { node, operation, result } => {
             let answer = result.map_or_else(|error| error.to_string(), |answer| answer.to_string());
             format!("{node} answers “{}” from its outdated copy: {answer}.", name(operation))
         }
-        C::CannotCommit {
-            leader,
-            write,
-            count,
-            all,
-            ..
-        } => {
+        C::CannotCommit { leader, write, count, all, .. } => {
             let what = subject(write);
             format!("{leader} reaches only {count} of {all} nodes. It cannot commit {what}.")
         }
         C::Redirects { node, leader } => format!("{node} does not lead. It sends you to {leader}."),
-        C::Done {
-            caller,
-            write,
-            answer,
-            nodes,
-        } => {
+        C::Done { caller, write, answer, nodes } => {
             let place = on_nodes(nodes.len());
             match (write.pushes(), answer) {
                 (Some((_, [item])), _) => format!("{item} joins the queue {place}."),
@@ -290,17 +225,12 @@ fn text(claim: &Claim) -> String {
                 (None, _) => format!("“{write}” is done."),
             }
         }
-        C::OnlyReads {
-            operation: Operation::Read(Read::Qsize { .. }),
-        } => "Asking for the size changes nothing, so no node has to store it.".to_owned(),
+        C::OnlyReads { operation: Operation::Read(Read::Qsize { .. }) } => {
+            "Asking for the size changes nothing, so no node has to store it.".to_owned()
+        }
         C::OnlyReads { operation } => format!("“{}” changes nothing, so no node has to store it.", name(operation)),
         C::Confirmed { leader } => format!("A majority confirms that {leader} is still the leader, so it may answer."),
-        C::Answered {
-            caller,
-            operation: Operation::Write(write),
-            result: Ok(answer),
-            detour: Some(detour),
-        } => {
+        C::Answered { caller, operation: Operation::Write(write), result: Ok(answer), detour: Some(detour) } => {
             let what = subject(write);
             let is_client = *caller == Caller::Client;
             let way = match detour {
@@ -322,15 +252,9 @@ fn text(claim: &Claim) -> String {
             };
             format!("{way} {end}")
         }
-        C::Answered {
-            caller: Caller::Client,
-            operation,
-            result: Err(Failure::OutcomeUnknown),
-            ..
-        } => format!(
-            "The client has given up on “{}”. It may still have taken effect.",
-            name(operation)
-        ),
+        C::Answered { caller: Caller::Client, operation, result: Err(Failure::OutcomeUnknown), .. } => {
+            format!("The client has given up on “{}”. It may still have taken effect.", name(operation))
+        }
         C::Answered { operation, result, .. } => outcome(operation, result),
         C::AnsweredMany { count, failed: 0 } => format!("{count} earlier requests are done."),
         C::AnsweredMany { count, failed } => {
@@ -341,19 +265,10 @@ fn text(claim: &Claim) -> String {
             Caller::Client => format!("“{}” has no answer yet. The client keeps trying.", name(operation)),
         },
         C::InLine { operation, first } => {
-            format!(
-                "“{}” waits its turn: “{}” has no answer yet.",
-                name(operation),
-                name(first)
-            )
+            format!("“{}” waits its turn: “{}” has no answer yet.", name(operation), name(first))
         }
         // The person can go to the other side while this is shown.
-        C::Stranded {
-            operation,
-            count,
-            all,
-            is_taken,
-        } => {
+        C::Stranded { operation, count, all, is_taken } => {
             let name = name(operation);
             if *count == 0 {
                 format!("“{name}” waits: no voter works on its side.")
@@ -372,12 +287,7 @@ fn text(claim: &Claim) -> String {
         C::BothMajorities { old, new, .. } => {
             format!("For now, decisions need a majority of the {old} old and the {new} new voters.")
         }
-        C::Members {
-            node,
-            standing,
-            needed,
-            voters,
-        } => {
+        C::Members { node, standing, needed, voters } => {
             let change = match standing {
                 Standing::Voter => format!("{node} is a voter."),
                 Standing::Learner => format!("{node} is a learner."),
@@ -409,15 +319,7 @@ fn text(claim: &Claim) -> String {
         C::Disturbed { node, leader, .. } => {
             format!("{node} has forced an election with its high term. Now {leader} leads.")
         }
-        C::NothingLost {
-            qid,
-            size,
-            items,
-            has_others,
-            has_unapplied,
-            nodes,
-            ..
-        } => {
+        C::NothingLost { qid, size, items, has_others, has_unapplied, nodes, .. } => {
             let mut place = on_nodes(nodes.len());
             if *has_unapplied && !*has_others {
                 place = format!("in the queue {place}");
@@ -458,26 +360,16 @@ fn text(claim: &Claim) -> String {
         }
         C::Recovered => "The members start a new history with the best log that was left.".to_owned(),
         C::NoLeaderYet => "No leader has got to work yet. The cluster keeps trying.".to_owned(),
-        C::VotesTooLate {
-            round_trip_ms,
-            timeout_ms,
-        } => {
+        C::VotesTooLate { round_trip_ms, timeout_ms } => {
             format!("No leader yet: votes need {round_trip_ms} ms to return, but the timeout is {timeout_ms} ms.")
         }
-        C::Stretched {
-            leader,
-            round_trip_ms,
-            timeout_ms,
-        } => {
+        C::Stretched { leader, round_trip_ms, timeout_ms } => {
             format!("Votes need {round_trip_ms} ms to return. {leader} has stretched its timeout to {timeout_ms} ms.")
         }
         C::Lags { node, leader } => format!("{node} has not caught up with {leader} yet."),
         C::Abandoned { operation, was_sent } => {
             if *was_sent {
-                format!(
-                    "The rollback has ended the wait for “{}”. It may still take effect.",
-                    name(operation)
-                )
+                format!("The rollback has ended the wait for “{}”. It may still take effect.", name(operation))
             } else {
                 format!("The rollback has ended “{}” before it was sent.", name(operation))
             }

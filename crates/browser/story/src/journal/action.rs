@@ -100,24 +100,13 @@ pub enum Setting {
     /// The extensions or the priorities are others.
     Extensions,
     /// How long a message takes in one direction of one link, and how many get lost there.
-    Link {
-        from: NodeId,
-        to: NodeId,
-        delay_ms: u64,
-        loss_percent: u64,
-    },
+    Link { from: NodeId, to: NodeId, delay_ms: u64, loss_percent: u64 },
 }
 
 impl JournalAction {
     /// Returns an action of one act, on no particular side.
     pub fn new(id: ActionId, author: Author, act: ToldAct) -> JournalAction {
-        JournalAction {
-            id,
-            author,
-            beside: None,
-            label: None,
-            acts: vec![act],
-        }
+        JournalAction { id, author, beside: None, label: None, acts: vec![act] }
     }
 
     /// Returns its operation, if it is a call.
@@ -154,17 +143,11 @@ impl ToldAct {
             UserAction::Start(id) => ToldAct::Start(id),
             UserAction::Wipe(id) => ToldAct::Wipe(id),
             UserAction::SetPaused(id, paused) => ToldAct::SetPaused(id, paused),
-            UserAction::SetLink { from, to, settings } => ToldAct::Link {
-                from,
-                to,
-                cut: settings.cut,
-            },
+            UserAction::SetLink { from, to, settings } => ToldAct::Link { from, to, cut: settings.cut },
             UserAction::FireTimer(id) => ToldAct::FireTimer(id),
             UserAction::Admin(ref request) => ToldAct::Admin(request.clone()),
             UserAction::AlterMessage { to, message, action } => ToldAct::Message(message, to, action),
-            UserAction::SetRules(rules) => ToldAct::Set(Setting::Rules {
-                off: rules.ablated().len() as u8,
-            }),
+            UserAction::SetRules(rules) => ToldAct::Set(Setting::Rules { off: rules.ablated().len() as u8 }),
             UserAction::SetFeatures(_) | UserAction::SetPriority(..) => ToldAct::Set(Setting::Extensions),
             UserAction::Simulate(SimulatedFault::GiveUp) => ToldAct::GiveUp,
             UserAction::Submit(ref operation)

@@ -24,8 +24,7 @@ impl Teller {
         self.cluster.report(id, report);
         self.cluster.set(id, |known| known.cut = cut);
         if runs {
-            node.arriving()
-                .for_each(|arriving| self.cluster.flights.insert(Flight::to(id, &arriving)));
+            node.arriving().for_each(|arriving| self.cluster.flights.insert(Flight::to(id, &arriving)));
             self.follow_lane(id);
         } else {
             self.stop(id);
@@ -80,20 +79,11 @@ impl Teller {
             NodeNews::Began(mut report) if !is_silent => {
                 self.boot(id, &report.status);
                 // A file begins each boot with the state after it, so it lacks these events.
-                let booted = Event::BecameFollower {
-                    term: report.status.term,
-                    leader: None,
-                    reason: FollowReason::Booted,
-                };
-                let rejoins = report
-                    .status
-                    .is_rejoining
-                    .then_some(Event::Membership(MembershipEvent::RejoinStarted));
-                report.events = [booted]
-                    .into_iter()
-                    .chain(rejoins)
-                    .map(|event| (self.now, NodeEvent::Raft(event)))
-                    .collect();
+                let booted =
+                    Event::BecameFollower { term: report.status.term, leader: None, reason: FollowReason::Booted };
+                let rejoins = report.status.is_rejoining.then_some(Event::Membership(MembershipEvent::RejoinStarted));
+                report.events =
+                    [booted].into_iter().chain(rejoins).map(|event| (self.now, NodeEvent::Raft(event))).collect();
                 self.store(id, *report)
             }
             NodeNews::Report(report) if is_up && !is_silent => self.store(id, *report),
@@ -106,8 +96,7 @@ impl Teller {
     }
 
     fn add_nodes_up_to(&mut self, id: NodeId) {
-        self.cluster
-            .set_node_count(self.cluster.nodes().count().max(id.0.into()));
+        self.cluster.set_node_count(self.cluster.nodes().count().max(id.0.into()));
     }
 
     fn boot(&mut self, id: NodeId, status: &Status) {
@@ -126,11 +115,7 @@ impl Teller {
     }
 
     pub(super) fn set_storage(&mut self, id: NodeId) {
-        let storage = if self.setup.has_disks {
-            Storage::Opfs
-        } else {
-            Storage::Memory { why: String::new() }
-        };
+        let storage = if self.setup.has_disks { Storage::Opfs } else { Storage::Memory { why: String::new() } };
         self.cluster.set(id, |node| node.storage = Some(storage));
     }
 
@@ -180,11 +165,8 @@ impl Teller {
         self.follow_lane(id);
         if !sent.is_empty() {
             self.lanes.make_room_after(self.story.told_until(now), now);
-            for flight in self
-                .cluster
-                .flights
-                .between(since, now)
-                .filter(|flight| sent.binary_search(&flight.id).is_ok())
+            for flight in
+                self.cluster.flights.between(since, now).filter(|flight| sent.binary_search(&flight.id).is_ok())
             {
                 self.lanes.add(flight, &self.cluster, self.story.calls.read_since());
             }
@@ -197,25 +179,13 @@ impl Teller {
 
     /// Reports whether a node has only received answers that had no effect. A live node reports these whenever it has the time.
     fn is_idle(&self, id: NodeId, report: &Report) -> bool {
-        let Report {
-            status,
-            events,
-            log: None,
-            queues: None,
-            ..
-        } = report
-        else {
+        let Report { status, events, log: None, queues: None, .. } = report else {
             return false;
         };
         let known = self.cluster.node(id).and_then(|node| node.status.as_ref());
         events.is_empty()
             && known.is_some_and(|known| {
-                *status
-                    == Status {
-                        progress: status.progress.clone(),
-                        votes: status.votes.clone(),
-                        ..known.clone()
-                    }
+                *status == Status { progress: status.progress.clone(), votes: status.votes.clone(), ..known.clone() }
             })
     }
 
@@ -224,12 +194,7 @@ impl Teller {
         let (NodeEvent::Requested { request, .. } | NodeEvent::Replied { request, .. }) = event else {
             return;
         };
-        let Some(call) = self
-            .story
-            .calls
-            .of_client(number_of(*request))
-            .filter(|call| call.beside.is_some())
-        else {
+        let Some(call) = self.story.calls.of_client(number_of(*request)).filter(|call| call.beside.is_some()) else {
             return;
         };
         let exchange = match event {
@@ -238,10 +203,9 @@ impl Teller {
                 call.beside = Some(node);
                 Exchange::Request(call_name(&call.operation))
             }
-            NodeEvent::Replied {
-                reply: Reply::NotLeader { leader } | Reply::Lost { leader },
-                ..
-            } if call.beside == Some(node) => {
+            NodeEvent::Replied { reply: Reply::NotLeader { leader } | Reply::Lost { leader }, .. }
+                if call.beside == Some(node) =>
+            {
                 self.story.note_redirection(self.now, node, *leader, &self.cluster);
                 Exchange::Redirection(*leader)
             }
@@ -265,20 +229,12 @@ fn essence(status: &Status) -> impl PartialEq + use<> {
 }
 
 fn is_step_of_entry(event: &NodeEvent) -> bool {
-    matches!(
-        event,
-        NodeEvent::Sent { .. } | NodeEvent::Raft(Event::CommitAdvanced { .. })
-    )
+    matches!(event, NodeEvent::Sent { .. } | NodeEvent::Raft(Event::CommitAdvanced { .. }))
 }
 
 fn may_be_told(event: &NodeEvent) -> bool {
     matches!(
         event,
-        NodeEvent::Raft(_)
-            | NodeEvent::Replied { .. }
-            | NodeEvent::Sent {
-                summary: MessageSummary::Append { .. },
-                ..
-            }
+        NodeEvent::Raft(_) | NodeEvent::Replied { .. } | NodeEvent::Sent { summary: MessageSummary::Append { .. }, .. }
     )
 }

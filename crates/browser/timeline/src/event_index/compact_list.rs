@@ -102,13 +102,7 @@ impl<T: CompactItem> Block<T> {
                 odd.push((position, item.clone()));
             }
         }
-        Block {
-            first,
-            base,
-            offsets,
-            cells,
-            odd: odd.into_boxed_slice(),
-        }
+        Block { first, base, offsets, cells, odd: odd.into_boxed_slice() }
     }
 
     fn len(&self) -> usize {
@@ -120,16 +114,11 @@ impl<T: CompactItem> Block<T> {
     }
 
     fn last(&self) -> Instant {
-        self.offsets
-            .last()
-            .map_or(self.first, |us| Instant(self.first.0 + u64::from(*us)))
+        self.offsets.last().map_or(self.first, |us| Instant(self.first.0 + u64::from(*us)))
     }
 
     fn get(&self, position: usize) -> T {
-        if let Ok(found) = self
-            .odd
-            .binary_search_by_key(&(position as u32), |(position, _)| *position)
-        {
+        if let Ok(found) = self.odd.binary_search_by_key(&(position as u32), |(position, _)| *position) {
             return self.odd[found].1.clone();
         }
         let cell = &self.cells[position * T::CELL_BYTES..][..T::CELL_BYTES];
@@ -162,12 +151,7 @@ pub(crate) struct CompactList<T: CompactItem> {
 impl<T: CompactItem> CompactList<T> {
     /// Creates an empty list.
     pub(crate) fn new() -> CompactList<T> {
-        CompactList {
-            blocks: VecDeque::new(),
-            gone: 0,
-            recent: VecDeque::new(),
-            packed_bytes: 0,
-        }
+        CompactList { blocks: VecDeque::new(), gone: 0, recent: VecDeque::new(), packed_bytes: 0 }
     }
 
     /// Returns the number of items.
@@ -244,11 +228,7 @@ impl<T: CompactItem> CompactList<T> {
 
     /// Returns the items at these positions, as far as they exist.
     pub(crate) fn range(&self, positions: Range<usize>) -> Items<'_, T> {
-        Items {
-            positions: positions.start..positions.end.min(self.len()),
-            list: self,
-            blocks: [0; 2],
-        }
+        Items { positions: positions.start..positions.end.min(self.len()), list: self, blocks: [0; 2] }
     }
 
     /// Returns the items from a position on.
@@ -299,10 +279,7 @@ impl<T: CompactItem> CompactList<T> {
     /// Drops the items before an instant.
     pub(crate) fn forget_before(&mut self, at: Instant) {
         self.gone += self.before(at);
-        while let Some((_, block)) = self
-            .blocks
-            .pop_front_if(|(before, block)| *before + block.len() <= self.gone)
-        {
+        while let Some((_, block)) = self.blocks.pop_front_if(|(before, block)| *before + block.len() <= self.gone) {
             self.packed_bytes -= block.bytes();
         }
         let more = self.recent.partition_point(|item| item.at() < at);
@@ -330,9 +307,7 @@ impl<T: CompactItem> CompactList<T> {
 
     /// Returns the end of the last block, by the internal count.
     fn packed_end(&self) -> usize {
-        self.blocks
-            .back()
-            .map_or(self.gone, |(before, block)| before + block.len())
+        self.blocks.back().map_or(self.gone, |(before, block)| before + block.len())
     }
 
     /// Reports whether no packed item is later than `at`.
@@ -367,10 +342,7 @@ impl<T: CompactItem> CompactList<T> {
     /// Inserts an item among the packed ones, because it was reported very late.
     fn insert_late(&mut self, item: T) {
         let at = item.at();
-        let position = self
-            .blocks
-            .partition_point(|(_, block)| block.first <= at)
-            .saturating_sub(1);
+        let position = self.blocks.partition_point(|(_, block)| block.first <= at).saturating_sub(1);
         let Some((before, block)) = self.blocks.remove(position) else {
             return;
         };

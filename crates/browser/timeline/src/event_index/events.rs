@@ -192,8 +192,7 @@ pub struct Span {
 impl Span {
     /// Returns the role in one word.
     pub fn word(&self) -> String {
-        self.non_voter
-            .map_or(self.role.to_string(), |non_voter| non_voter.to_string())
+        self.non_voter.map_or(self.role.to_string(), |non_voter| non_voter.to_string())
     }
 }
 
@@ -266,30 +265,18 @@ impl ClientOperation {
 pub(super) fn mark_of(event: &Event, led: bool) -> Option<MarkKind> {
     Some(match event {
         Event::BecameCandidate { term } => MarkKind::Candidate { term: *term },
-        Event::BecameLeader { term, votes } => MarkKind::Elected {
-            term: *term,
-            votes: votes.len() as u8,
-        },
-        Event::BecameFollower {
-            term,
-            reason: FollowReason::NewerTerm { .. },
-            ..
-        } if led => MarkKind::Deposed { term: *term },
+        Event::BecameLeader { term, votes } => MarkKind::Elected { term: *term, votes: votes.len() as u8 },
+        Event::BecameFollower { term, reason: FollowReason::NewerTerm { .. }, .. } if led => {
+            MarkKind::Deposed { term: *term }
+        }
         Event::CommitAdvanced { to, copies, .. } if !copies.is_empty() => MarkKind::Committed { to: *to },
         Event::CommitAdvanced { to, .. } => MarkKind::Learned { to: *to },
-        Event::Appended { first, last, .. } => MarkKind::Appended {
-            first: *first,
-            last: *last,
-        },
+        Event::Appended { first, last, .. } => MarkKind::Appended { first: *first, last: *last },
         Event::Truncated { from, .. } => MarkKind::Truncated { from: *from },
-        Event::BecameFollower {
-            reason: FollowReason::NoMajority { silence },
-            ..
-        } => MarkKind::LostMajority { silence: *silence },
-        Event::BecameFollower {
-            reason: FollowReason::Removed,
-            ..
-        } if led => MarkKind::Resigned,
+        Event::BecameFollower { reason: FollowReason::NoMajority { silence }, .. } => {
+            MarkKind::LostMajority { silence: *silence }
+        }
+        Event::BecameFollower { reason: FollowReason::Removed, .. } if led => MarkKind::Resigned,
         Event::Leadership(event) => match *event {
             LeadershipEvent::TransferStarted { to, reason } => MarkKind::Transfers { to, reason },
             LeadershipEvent::TransferFailed(refusal) => MarkKind::TransferFailed(refusal),
@@ -297,23 +284,18 @@ pub(super) fn mark_of(event: &Event, led: bool) -> Option<MarkKind> {
             _ => return None,
         },
         Event::Membership(MembershipEvent::RejoinEnded(RejoinEnd::CaughtUp)) => MarkKind::Rejoined,
-        Event::Membership(MembershipEvent::ConfigurationAdopted {
-            index,
-            configuration,
-            went_back,
-        }) => MarkKind::Configured {
-            index: *index,
-            step: match (went_back, configuration.is_joint, configuration.is_changing()) {
-                (true, ..) => ChangeStep::Undone,
-                (_, true, _) => ChangeStep::Joint,
-                (.., true) => ChangeStep::Plan,
-                _ => ChangeStep::Final,
-            },
-            voters: (
-                configuration.voters().count() as u8,
-                configuration.next_voters().count() as u8,
-            ),
-        },
+        Event::Membership(MembershipEvent::ConfigurationAdopted { index, configuration, went_back }) => {
+            MarkKind::Configured {
+                index: *index,
+                step: match (went_back, configuration.is_joint, configuration.is_changing()) {
+                    (true, ..) => ChangeStep::Undone,
+                    (_, true, _) => ChangeStep::Joint,
+                    (.., true) => ChangeStep::Plan,
+                    _ => ChangeStep::Final,
+                },
+                voters: (configuration.voters().count() as u8, configuration.next_voters().count() as u8),
+            }
+        }
         _ => return None,
     })
 }

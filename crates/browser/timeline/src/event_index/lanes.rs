@@ -10,27 +10,17 @@ use super::{EventIndex, Span};
 impl EventIndex {
     /// Returns the instant at which the lane of a node begins.
     pub fn first_of(&self, node: NodeId) -> Instant {
-        self.lanes
-            .added
-            .get(&node)
-            .copied()
-            .unwrap_or_default()
-            .max(self.first())
+        self.lanes.added.get(&node).copied().unwrap_or_default().max(self.first())
     }
 
     /// Reports whether a node was missing in its own configuration at an instant, or when it last ran before.
     pub(crate) fn is_outside(&self, node: NodeId, at: Instant) -> bool {
-        self.lanes
-            .membership(node, at)
-            .and_then(|known| known.non_voter(Role::Follower))
-            == Some(NonVoter::Outside)
+        self.lanes.membership(node, at).and_then(|known| known.non_voter(Role::Follower)) == Some(NonVoter::Outside)
     }
 
     /// Returns the nodes that a node counted at an instant; in a joint configuration, the old and the new voters.
     pub fn voters(&self, node: NodeId, at: Instant) -> &[NodeId] {
-        self.lanes
-            .membership(node, at)
-            .map_or(self.members(), |known| &known.voters)
+        self.lanes.membership(node, at).map_or(self.members(), |known| &known.voters)
     }
 
     pub(super) fn follow_membership(&mut self, node: NodeId, at: Instant, event: &Event) {
@@ -40,13 +30,7 @@ impl EventIndex {
         };
         self.lanes.set(node, at, next);
         let last = self.spans.get(&node).and_then(VecDeque::back);
-        if let Some(&Span {
-            role,
-            term,
-            until: None,
-            ..
-        }) = last
-        {
+        if let Some(&Span { role, term, until: None, .. }) = last {
             self.set_role(node, at, role, term);
         }
     }
@@ -64,11 +48,7 @@ pub(super) struct Lanes {
 
 impl Lanes {
     pub(super) fn new(nodes: Vec<NodeId>) -> Lanes {
-        Lanes {
-            nodes,
-            added: BTreeMap::new(),
-            memberships: BTreeMap::new(),
-        }
+        Lanes { nodes, added: BTreeMap::new(), memberships: BTreeMap::new() }
     }
 
     /// Notes the membership of a node from an instant on. A new node gets a lane, and so does each node with a lower id.
@@ -94,8 +74,7 @@ impl Lanes {
     }
 
     pub(super) fn forget_after(&mut self, at: Instant) {
-        self.nodes
-            .retain(|node| self.added.get(node).is_none_or(|added| *added <= at));
+        self.nodes.retain(|node| self.added.get(node).is_none_or(|added| *added <= at));
         self.added.retain(|_, added| *added <= at);
         for all in self.memberships.values_mut() {
             all.retain(|(since, _)| *since <= at);

@@ -26,8 +26,7 @@ impl EventIndex {
 
     /// Returns the calls that have ended between two instants, in the order of their ends.
     pub fn ended_calls(&self, from: Instant, until: Instant) -> impl DoubleEndedIterator<Item = ClientOperation> {
-        self.operations
-            .range(self.operations.before(from)..self.operations.until(until))
+        self.operations.range(self.operations.before(from)..self.operations.until(until))
     }
 
     /// Returns the calls that have not ended in the whole run.

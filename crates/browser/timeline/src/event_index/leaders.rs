@@ -52,11 +52,8 @@ impl EventIndex {
         /// How many commits are examined. Earlier ones are below those of later leaders.
         const RECENT: usize = 16;
         let recent = self.commits.range(0..self.commits.until(at)).rev().take(RECENT);
-        let Some(Mark {
-            at: when,
-            kind: MarkKind::Committed { to },
-            ..
-        }) = recent.into_iter().find(|mark| mark.node == node)
+        let Some(Mark { at: when, kind: MarkKind::Committed { to }, .. }) =
+            recent.into_iter().find(|mark| mark.node == node)
         else {
             return LogIndex::ZERO;
         };
@@ -88,9 +85,7 @@ impl EventIndex {
     pub fn reigns(&self, from: Instant) -> impl Iterator<Item = (NodeId, Span)> {
         self.members().iter().flat_map(move |&node| {
             let spans = self.spans(node, from, Instant::NEVER);
-            spans
-                .filter(|span| span.role == Role::Leader)
-                .map(move |span| (node, span))
+            spans.filter(|span| span.role == Role::Leader).map(move |span| (node, span))
         })
     }
 }

@@ -17,28 +17,16 @@ pub(crate) struct Messages {
     index: LogIndex,
 }
 
-const FLIGHT_ENDS: [FlightEnd; 5] = [
-    FlightEnd::Arrives,
-    FlightEnd::Lost,
-    FlightEnd::Cut,
-    FlightEnd::Down,
-    FlightEnd::Held,
-];
+const FLIGHT_ENDS: [FlightEnd; 5] =
+    [FlightEnd::Arrives, FlightEnd::Lost, FlightEnd::Cut, FlightEnd::Down, FlightEnd::Held];
 
 /// Returns the kind of a frequent message, and the log positions that it names; `None` for other messages.
 fn positions(summary: &MessageSummary) -> Option<(u64, [LogIndex; 3])> {
     Some(match *summary {
-        MessageSummary::Heartbeat {
-            prev_log_index,
-            leader_commit,
-            ..
-        } => (0, [prev_log_index, leader_commit, leader_commit]),
-        MessageSummary::Append {
-            first,
-            last,
-            leader_commit,
-            ..
-        } => (1, [first, last, leader_commit]),
+        MessageSummary::Heartbeat { prev_log_index, leader_commit, .. } => {
+            (0, [prev_log_index, leader_commit, leader_commit])
+        }
+        MessageSummary::Append { first, last, leader_commit, .. } => (1, [first, last, leader_commit]),
         MessageSummary::Matched { match_index, .. } => (2, [match_index; 3]),
         _ => return None,
     })
@@ -98,17 +86,8 @@ impl CompactItem for Flight {
         let (b, c) = (LogIndex(cell.get_from(2, a)), LogIndex(cell.get_from(2, a)));
         let a = LogIndex(a);
         let summary = match how & 15 {
-            0 => MessageSummary::Heartbeat {
-                term,
-                prev_log_index: a,
-                leader_commit: b,
-            },
-            1 => MessageSummary::Append {
-                term,
-                first: a,
-                last: b,
-                leader_commit: c,
-            },
+            0 => MessageSummary::Heartbeat { term, prev_log_index: a, leader_commit: b },
+            1 => MessageSummary::Append { term, first: a, last: b, leader_commit: c },
             2 => MessageSummary::Matched { term, match_index: a },
             kind => unreachable!("no message is packed as kind {kind}"),
         };
@@ -173,27 +152,16 @@ impl CompactItem for Mark {
     fn unpack(at: Instant, base: &LogIndex, mut cell: Packed<'_>) -> Mark {
         let head = cell.get(1);
         let kind = match head & 15 {
-            0 => MarkKind::Committed {
-                to: LogIndex(cell.get_from(3, base.0)),
-            },
-            1 => MarkKind::Learned {
-                to: LogIndex(cell.get_from(3, base.0)),
-            },
+            0 => MarkKind::Committed { to: LogIndex(cell.get_from(3, base.0)) },
+            1 => MarkKind::Learned { to: LogIndex(cell.get_from(3, base.0)) },
             2 => {
                 let first = cell.get_from(3, base.0);
-                MarkKind::Appended {
-                    first: LogIndex(first),
-                    last: LogIndex(first + cell.get(2)),
-                }
+                MarkKind::Appended { first: LogIndex(first), last: LogIndex(first + cell.get(2)) }
             }
             3 => MarkKind::Synced { bytes: cell.get(5) },
             kind => unreachable!("no mark is packed as kind {kind}"),
         };
-        Mark {
-            at,
-            node: NodeId((head >> 4) as u8),
-            kind,
-        }
+        Mark { at, node: NodeId((head >> 4) as u8), kind }
     }
 }
 
@@ -305,9 +273,8 @@ mod tests {
     /// Files these items again and again until most of them are packed, and checks that each is read as it was written.
     fn are_read_as_written<T: CompactItem + PartialEq + Debug>(some: &[T], later: impl Fn(&T, u64) -> T) {
         let mut list = CompactList::new();
-        let all: Vec<T> = (0..3 * T::RECENT)
-            .map(|position| later(&some[position % some.len()], 1_000 * position as u64))
-            .collect();
+        let all: Vec<T> =
+            (0..3 * T::RECENT).map(|position| later(&some[position % some.len()], 1_000 * position as u64)).collect();
         for item in &all {
             list.insert(item.clone());
         }
@@ -321,11 +288,7 @@ mod tests {
     fn messages_are_packed_without_loss() {
         let (term, index) = (Term(3), LogIndex(100_000));
         let summaries = [
-            MessageSummary::Heartbeat {
-                term,
-                prev_log_index: index,
-                leader_commit: LogIndex(99_990),
-            },
+            MessageSummary::Heartbeat { term, prev_log_index: index, leader_commit: LogIndex(99_990) },
             MessageSummary::Append {
                 term: Term(4),
                 first: index,
@@ -338,14 +301,8 @@ mod tests {
                 last: LogIndex(1_000_000),
                 leader_commit: LogIndex(0),
             },
-            MessageSummary::Matched {
-                term,
-                match_index: LogIndex(2),
-            },
-            MessageSummary::Matched {
-                term,
-                match_index: index,
-            },
+            MessageSummary::Matched { term, match_index: LogIndex(2) },
+            MessageSummary::Matched { term, match_index: index },
             MessageSummary::Vote { term, granted: true },
             MessageSummary::StaleTerm { term },
         ];
@@ -383,29 +340,16 @@ mod tests {
             MarkKind::Committed { to: near },
             MarkKind::Learned { to: far },
             MarkKind::Learned { to: LogIndex(1) },
-            MarkKind::Appended {
-                first: near,
-                last: near,
-            },
+            MarkKind::Appended { first: near, last: near },
             MarkKind::Appended { first: near, last: far },
             MarkKind::Synced { bytes: 0 },
             MarkKind::Synced { bytes: u64::MAX },
             MarkKind::Crashed,
             MarkKind::Truncated { from: near },
-            MarkKind::Elected {
-                term: Term(9),
-                votes: 3,
-            },
+            MarkKind::Elected { term: Term(9), votes: 3 },
         ];
-        let marks = kinds.map(|kind| Mark {
-            at: Instant(0),
-            node: NodeId(5),
-            kind,
-        });
-        are_read_as_written(&marks, |mark, us| Mark {
-            at: Instant(us),
-            ..*mark
-        });
+        let marks = kinds.map(|kind| Mark { at: Instant(0), node: NodeId(5), kind });
+        are_read_as_written(&marks, |mark, us| Mark { at: Instant(us), ..*mark });
     }
 
     #[test]

@@ -63,11 +63,7 @@ impl<S: Surface> Painter<'_, S> {
 
     pub(super) fn operation(&mut self, operation: &ClientOperation, a: f64, b: f64, y: f64) {
         let palette = self.palette;
-        let colour = if operation.is_well() {
-            &palette.accent
-        } else {
-            &palette.dim
-        };
+        let colour = if operation.is_well() { &palette.accent } else { &palette.dim };
         let pen = Pen::new(colour);
         self.surface.rectangle(pen.faded(0.18), [a, y, b - a, 16.0]);
         self.surface.rectangle(pen, [a, y, 1.5, 16.0]);
@@ -94,14 +90,10 @@ impl<S: Surface> Painter<'_, S> {
             return;
         }
         let commits = &self.event_index.commits;
-        let commit = commits
-            .until(returned)
-            .checked_sub(1)
-            .map(|position| commits.get(position).at);
+        let commit = commits.until(returned).checked_sub(1).map(|position| commits.get(position).at);
         if let Some(at) = commit.filter(|at| *at >= operation.invoked) {
             let x = self.x(at);
-            self.surface
-                .rectangle(Pen::new(&self.palette.ok), [x - 0.75, y + 10.0, 1.5, 6.0]);
+            self.surface.rectangle(Pen::new(&self.palette.ok), [x - 0.75, y + 10.0, 1.5, 6.0]);
         }
     }
 }

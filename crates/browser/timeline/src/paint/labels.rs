@@ -45,13 +45,9 @@ impl<S: Surface> Painter<'_, S> {
             let Some(bounds) = self.free_bounds(&named, &arrows, &taken) else {
                 continue;
             };
-            let pen = if named.rank == 0 {
-                Pen::new(&self.palette.ink)
-            } else {
-                Pen::new(self.palette.term(named.term))
-            };
-            self.surface
-                .text_on_lines(pen, panel, &named.text, bounds[0], bounds[1] + 9.0);
+            let pen =
+                if named.rank == 0 { Pen::new(&self.palette.ink) } else { Pen::new(self.palette.term(named.term)) };
+            self.surface.text_on_lines(pen, panel, &named.text, bounds[0], bounds[1] + 9.0);
             self.area(bounds, Subject::Flight(named.flight));
             taken.push(bounds);
         }
@@ -74,8 +70,7 @@ impl<S: Surface> Painter<'_, S> {
             let (x, y) = (self.x(mark.at) + 5.0, self.layout.lane(mark.node) - 18.0);
             let bounds = [x, y, text.len() as f64 * LETTER_PX, HEIGHT_PX];
             if self.scene.shows(&mark) && taken.iter().all(|other| !overlap(bounds, *other)) {
-                self.surface
-                    .text_on_lines(Pen::new(&self.palette.ok), &self.palette.panel, &text, x, y + 9.0);
+                self.surface.text_on_lines(Pen::new(&self.palette.ok), &self.palette.panel, &text, x, y + 9.0);
                 taken.push(bounds);
             }
         }
@@ -94,10 +89,7 @@ impl<S: Surface> Painter<'_, S> {
             }
             // The answer of a learner completes no majority, so it has its own label.
             let is_answer = matches!(flight.summary, MessageSummary::Matched { .. })
-                && self
-                    .event_index
-                    .voters(flight.to, flight.sent)
-                    .contains(&flight.id.from);
+                && self.event_index.voters(flight.to, flight.sent).contains(&flight.id.from);
             let rank = match (flight.end, &flight.summary) {
                 (FlightEnd::Lost | FlightEnd::Held, _) => 0,
                 (
@@ -115,11 +107,7 @@ impl<S: Surface> Painter<'_, S> {
                 _ => {}
             }
             let text = self.scene.translator.text(&text);
-            let group = if is_answer {
-                (flight.to, Instant(0))
-            } else {
-                (flight.id.from, flight.sent)
-            };
+            let group = if is_answer { (flight.to, Instant(0)) } else { (flight.id.from, flight.sent) };
             let mut near = all.iter_mut().rev().take(NEAR);
             match near.find(|named| named.group == group && named.text == text) {
                 Some(named) => named.arrows.push(*arrow),
@@ -150,10 +138,7 @@ impl<S: Surface> Painter<'_, S> {
     fn free_bounds(&self, named: &Named, arrows: &[Line], taken: &[[f64; 4]]) -> Option<[f64; 4]> {
         let width = named.text.chars().count() as f64 * LETTER_PX;
         let now = self.x(self.scene.playhead.unwrap_or(self.now));
-        let ends = [
-            named.arrows.last(),
-            named.arrows.first().filter(|_| named.arrows.len() > 1),
-        ];
+        let ends = [named.arrows.last(), named.arrows.first().filter(|_| named.arrows.len() > 1)];
         for crossed_max in [0, 1] {
             for &[x0, y0, x1, y1] in ends.into_iter().flatten() {
                 for y in self.between_lanes(y0, y1, named.rank == 0) {
@@ -166,11 +151,7 @@ impl<S: Surface> Painter<'_, S> {
                         let is_clear = is_inside
                             && !(left - 2.0..left + width + 2.0).contains(&now)
                             && taken.iter().all(|other| !overlap(bounds, *other))
-                            && arrows
-                                .iter()
-                                .filter(|arrow| crosses(**arrow, bounds))
-                                .take(crossed_max + 1)
-                                .count()
+                            && arrows.iter().filter(|arrow| crosses(**arrow, bounds)).take(crossed_max + 1).count()
                                 <= crossed_max;
                         if is_clear {
                             return Some(bounds);
@@ -184,12 +165,7 @@ impl<S: Surface> Painter<'_, S> {
 
     /// Returns up to two places between lanes that an arrow passes, starting from its beginning or from its end.
     fn between_lanes(&self, from: f64, to: f64, from_end: bool) -> impl Iterator<Item = f64> {
-        let lanes: Vec<f64> = self
-            .layout
-            .members()
-            .iter()
-            .map(|node| self.layout.lane(*node))
-            .collect();
+        let lanes: Vec<f64> = self.layout.members().iter().map(|node| self.layout.lane(*node)).collect();
         let mut middles: Vec<f64> = lanes.windows(2).map(|pair| (pair[0] + pair[1]) / 2.0).collect();
         middles.retain(|middle| (*middle - from) * (*middle - to) < 0.0);
         if (from > to) != from_end {

@@ -26,8 +26,7 @@ impl<S: Surface> Painter<'_, S> {
         }
         self.name("likelihood", TITLE);
         let pen = Pen::new(&self.palette.faint);
-        self.surface
-            .text(pen, "100 %", (self.left - 40.0).max(0.0), CERTAIN + 7.0);
+        self.surface.text(pen, "100 %", (self.left - 40.0).max(0.0), CERTAIN + 7.0);
         self.surface.text(pen, "0 %", self.left - 26.0, NEVER + 1.0);
     }
 
@@ -64,17 +63,12 @@ impl<S: Surface> Painter<'_, S> {
         let (before, after) = (x - self.left - GAP_PX, self.left + room - x - GAP_PX);
         let width = |text: &str| text.chars().count() as f64 * LETTER_PX;
         let whole = format!("{}  {height}", scene.translator.text(event));
-        let label = if width(&whole) <= before.max(after) {
-            &whole
-        } else {
-            height
-        };
+        let label = if width(&whole) <= before.max(after) { &whole } else { height };
         let (left, baseline) = if width(label) <= before {
             (x - GAP_PX - width(label), CERTAIN + 12.0)
         } else {
             (x + GAP_PX, NEVER - 5.0)
         };
-        self.surface
-            .text_on_lines(Pen::new(&palette.ink), &palette.panel, label.trim(), left, baseline);
+        self.surface.text_on_lines(Pen::new(&palette.ink), &palette.panel, label.trim(), left, baseline);
     }
 }

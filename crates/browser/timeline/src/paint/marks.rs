@@ -66,10 +66,8 @@ impl<S: Surface> Painter<'_, S> {
         let diamonds = std::mem::take(&mut self.diamonds);
         if diamonds.len() > FINE_MAX / 2 {
             // So many diamonds are drawn as ticks.
-            let ticks: Vec<[f64; 4]> = diamonds
-                .iter()
-                .map(|[top, right, ..]| [top.0 - 0.6, right.1 - 3.0, 1.2, 6.0])
-                .collect();
+            let ticks: Vec<[f64; 4]> =
+                diamonds.iter().map(|[top, right, ..]| [top.0 - 0.6, right.1 - 3.0, 1.2, 6.0]).collect();
             return self.surface.rectangles(Pen::new(&self.palette.ok), &ticks);
         }
         let polygons: Vec<&[(f64, f64)]> = diamonds.iter().map(|diamond| &diamond[..]).collect();
@@ -87,8 +85,7 @@ impl<S: Surface> Painter<'_, S> {
         let ink = Pen::new(&palette.ink).faded(alpha);
         match mark.kind {
             MarkKind::Committed { .. } if lit => {
-                self.diamonds
-                    .push([(x, y - 11.0), (x + 4.0, y - 7.0), (x, y - 3.0), (x - 4.0, y - 7.0)]);
+                self.diamonds.push([(x, y - 11.0), (x + 4.0, y - 7.0), (x, y - 3.0), (x - 4.0, y - 7.0)]);
             }
             MarkKind::Committed { .. } => {
                 let diamond = [(x, y - 11.0), (x + 4.0, y - 7.0), (x, y - 3.0), (x - 4.0, y - 7.0)];
@@ -96,16 +93,11 @@ impl<S: Surface> Painter<'_, S> {
             }
             MarkKind::Learned { .. } => {
                 let diamond = [(x, y - 9.0), (x + 2.4, y - 6.6), (x, y - 4.2), (x - 2.4, y - 6.6)];
-                self.surface
-                    .polygons(Pen::new(&palette.ok).faded(alpha * 0.7), &[&diamond]);
+                self.surface.polygons(Pen::new(&palette.ok).faded(alpha * 0.7), &[&diamond]);
             }
             MarkKind::Elected { .. } | MarkKind::Candidate { .. } | MarkKind::Deposed { .. } => {
                 let triangle = [(x - 4.0, y - 6.0), (x + 4.0, y), (x - 4.0, y + 6.0)];
-                let pen = if matches!(mark.kind, MarkKind::Elected { .. }) {
-                    ink
-                } else {
-                    ink.faded(alpha * 0.55)
-                };
+                let pen = if matches!(mark.kind, MarkKind::Elected { .. }) { ink } else { ink.faded(alpha * 0.55) };
                 self.surface.polygons(pen, &[&triangle]);
             }
             MarkKind::LostMajority { .. } | MarkKind::Resigned => {
@@ -117,19 +109,11 @@ impl<S: Surface> Painter<'_, S> {
             MarkKind::Configured { step, .. } => self.square(ink, step, x, y),
             MarkKind::Stretched { .. } => {
                 let (left, right, y) = (x - 4.0, x + 4.0, y - 6.0);
-                let ruler = [
-                    [left, y, right, y],
-                    [left, y - 2.5, left, y + 2.5],
-                    [right, y - 2.5, right, y + 2.5],
-                ];
-                self.surface
-                    .lines(Pen::new(&palette.warn).faded(alpha).wide(1.2), &ruler);
+                let ruler = [[left, y, right, y], [left, y - 2.5, left, y + 2.5], [right, y - 2.5, right, y + 2.5]];
+                self.surface.lines(Pen::new(&palette.warn).faded(alpha).wide(1.2), &ruler);
             }
             MarkKind::Crashed | MarkKind::Lost => {
-                let arms = [
-                    [x - 4.0, y - 4.0, x + 4.0, y + 4.0],
-                    [x + 4.0, y - 4.0, x - 4.0, y + 4.0],
-                ];
+                let arms = [[x - 4.0, y - 4.0, x + 4.0, y + 4.0], [x + 4.0, y - 4.0, x - 4.0, y + 4.0]];
                 self.surface.lines(ink.wide(1.8), &arms);
             }
             MarkKind::Booted { .. } | MarkKind::Stopped | MarkKind::Rejoined => {
@@ -139,18 +123,12 @@ impl<S: Surface> Painter<'_, S> {
                 let triangle = [(x - 4.0, y + 3.0), (x + 4.0, y + 3.0), (x, y + 9.0)];
                 self.surface.polygons(Pen::new(&palette.dim).faded(alpha), &[&triangle]);
             }
-            MarkKind::Appended { .. } => self
-                .surface
-                .rectangle(ink.faded(alpha * 0.55), [x - 0.7, y + 3.0, 1.4, 5.0]),
+            MarkKind::Appended { .. } => self.surface.rectangle(ink.faded(alpha * 0.55), [x - 0.7, y + 3.0, 1.4, 5.0]),
             MarkKind::Synced { .. } => {
-                self.surface
-                    .rectangle(Pen::new(&palette.dim).faded(alpha * 0.8), [x - 1.5, y + 8.0, 3.0, 2.0]);
+                self.surface.rectangle(Pen::new(&palette.dim).faded(alpha * 0.8), [x - 1.5, y + 8.0, 3.0, 2.0]);
             }
         }
-        let low = matches!(
-            mark.kind,
-            MarkKind::Appended { .. } | MarkKind::Synced { .. } | MarkKind::Truncated { .. }
-        );
+        let low = matches!(mark.kind, MarkKind::Appended { .. } | MarkKind::Synced { .. } | MarkKind::Truncated { .. });
         let top = if low { y + 2.0 } else { y - 9.0 };
         self.area([x - 3.0, top, 6.0, if low { 8.0 } else { 12.0 }], Subject::Mark(*mark));
     }
@@ -158,8 +136,7 @@ impl<S: Surface> Painter<'_, S> {
     /// Draws the sign of a transfer.
     fn chevrons(&mut self, pen: Pen<'_>, x: f64, y: f64) {
         let chevron = |tip: f64| [[tip - 4.0, y - 5.0, tip, y], [tip, y, tip - 4.0, y + 5.0]];
-        self.surface
-            .lines(pen.wide(1.6), [chevron(x), chevron(x + 4.0)].as_flattened());
+        self.surface.lines(pen.wide(1.6), [chevron(x), chevron(x + 4.0)].as_flattened());
     }
 
     /// Draws the sign of a configuration: a square that fills as the change proceeds.
@@ -168,8 +145,7 @@ impl<S: Surface> Painter<'_, S> {
         let (left, top) = (x - SIDE / 2.0, y - SIDE / 2.0);
         let (right, bottom) = (left + SIDE, top + SIDE);
         let mut lines: Vec<Line> = sides(&[(left, top), (right, top), (right, bottom), (left, bottom)]).collect();
-        self.surface
-            .rectangle(Pen::new(&self.palette.panel), [left, top, SIDE, SIDE]);
+        self.surface.rectangle(Pen::new(&self.palette.panel), [left, top, SIDE, SIDE]);
         match step {
             ChangeStep::Plan => {}
             ChangeStep::Joint => self.surface.rectangle(pen, [left, top, SIDE / 2.0, SIDE]),
@@ -186,10 +162,8 @@ impl<S: Surface> Painter<'_, S> {
         }
         let event_index = self.event_index;
         let (from, until) = (self.from, self.until);
-        let in_view = event_index
-            .faults
-            .iter()
-            .filter(|fault| fault.from <= until && fault.until.is_none_or(|end| end >= from));
+        let in_view =
+            event_index.faults.iter().filter(|fault| fault.from <= until && fault.until.is_none_or(|end| end >= from));
         let mut taken = [f64::MIN; FAULT_ROWS];
         let mut drawn = 0;
         let mut more: Vec<Fault> = Vec::new();
@@ -209,17 +183,10 @@ impl<S: Surface> Painter<'_, S> {
             taken[row] = taken[row].max(b + 1.0);
             let y = self.layout.faults + row as f64 * FAULT_ROW;
             let palette = self.palette;
-            self.surface
-                .rectangle(Pen::new(&palette.warn).faded(0.2), [a, y, b - a, 12.0]);
+            self.surface.rectangle(Pen::new(&palette.warn).faded(0.2), [a, y, b - a, 12.0]);
             let left = a.max(self.left);
             if free.is_some() {
-                self.text_within(
-                    Pen::new(&palette.ink),
-                    &fault.text,
-                    left + 6.0,
-                    y + 10.0,
-                    b - left - 8.0,
-                );
+                self.text_within(Pen::new(&palette.ink), &fault.text, left + 6.0, y + 10.0, b - left - 8.0);
             }
             self.area([a, y, b - a, 12.0], Subject::Fault(fault.clone()));
         }
@@ -236,13 +203,9 @@ impl<S: Surface> Painter<'_, S> {
         let x = (end - width - 3.0).max(self.x(first.from).max(self.left + 2.0));
         let bounds = [x, self.layout.faults + FAULT_ROW, width, 12.0];
         self.surface.rectangle(Pen::new(&self.palette.warn), bounds);
-        self.surface
-            .text(Pen::new(&self.palette.panel), &text, x + 3.0, bounds[1] + 10.0);
+        self.surface.text(Pen::new(&self.palette.panel), &text, x + 3.0, bounds[1] + 10.0);
         // A line is hit before the areas around it.
-        self.shapes.push((
-            Outline::Line([x, bounds[1] + 6.0, x + width, bounds[1] + 6.0]),
-            Subject::Faults(more),
-        ));
+        self.shapes.push((Outline::Line([x, bounds[1] + 6.0, x + width, bounds[1] + 6.0]), Subject::Faults(more)));
     }
 
     pub(super) fn first_difference(&mut self) {
@@ -262,17 +225,13 @@ impl<S: Surface> Painter<'_, S> {
         let (from, until) = (self.from, self.until);
         let y = self.layout.violations;
         let palette = self.palette;
-        let inside = event_index
-            .violations
-            .iter()
-            .filter(|(at, _)| (from..=until).contains(at));
+        let inside = event_index.violations.iter().filter(|(at, _)| (from..=until).contains(at));
         let mut any = false;
         for (at, text) in inside {
             any = true;
             let x = self.x(*at);
             let pen = Pen::new(&palette.bad);
-            self.surface
-                .rectangle(pen.faded(0.5), [x - 0.75, self.layout.axis, 1.5, y - self.layout.axis]);
+            self.surface.rectangle(pen.faded(0.5), [x - 0.75, self.layout.axis, 1.5, y - self.layout.axis]);
             self.surface.rectangle(pen, [x - 4.0, y, 8.0, 13.0]);
             self.text_within(pen, text, x + 8.0, y + 10.0, self.width - RIGHT - x - 12.0);
             self.area([x - 4.0, y, 8.0, 13.0], Subject::Violation(*at, text.clone()));
@@ -280,21 +239,11 @@ impl<S: Surface> Painter<'_, S> {
         let left = self.x(self.event_index.first()).max(self.left);
         let right = self.x(self.now).min(self.width - RIGHT);
         if !any && let Some((_, text)) = event_index.violations.iter().find(|(at, _)| *at < from) {
-            self.text_within(
-                Pen::new(&palette.bad),
-                &format!("‹ {text}"),
-                left + 4.0,
-                y + 10.0,
-                right - left - 8.0,
-            );
+            self.text_within(Pen::new(&palette.bad), &format!("‹ {text}"), left + 4.0, y + 10.0, right - left - 8.0);
         } else if !any {
-            let judged = self
-                .scene
-                .unjudged_since
-                .map_or(right, |since| self.x(since).clamp(left, right.max(left)));
+            let judged = self.scene.unjudged_since.map_or(right, |since| self.x(since).clamp(left, right.max(left)));
             if judged > left {
-                self.surface
-                    .rectangle(Pen::new(&palette.ok).faded(0.35), [left, y + 6.0, judged - left, 1.5]);
+                self.surface.rectangle(Pen::new(&palette.ok).faded(0.35), [left, y + 6.0, judged - left, 1.5]);
             }
             if right > judged {
                 self.text_within(

@@ -106,10 +106,7 @@ impl<S: Surface> Painter<'_, S> {
             let (mut lit, mut unlit, mut dashed) = (Vec::new(), Vec::new(), Vec::new());
             let mut light = Vec::new();
             let mut heads: Vec<[(f64, f64); 3]> = Vec::new();
-            for flight in flights
-                .iter()
-                .filter(|flight| flight.summary.term().0 % TERM_HUES == hue)
-            {
+            for flight in flights.iter().filter(|flight| flight.summary.term().0 % TERM_HUES == hue) {
                 let line = self.ends(flight, flight.ends);
                 if !self.is_lit(flight) {
                     unlit.push(line);

@@ -53,11 +53,7 @@ impl<S: Surface> Painter<'_, S> {
         let palette = self.palette;
         let visible = if self.scene.shows_node(node) { 1.0 } else { 0.4 };
         // If the view shows another time, the node has its role at that time.
-        let at = self
-            .scene
-            .playhead
-            .unwrap_or(self.now)
-            .clamp(self.from, self.until.max(self.from));
+        let at = self.scene.playhead.unwrap_or(self.now).clamp(self.from, self.until.max(self.from));
         let span = self.event_index.span_at(node, at);
         let member = span.filter(|span| span.non_voter != Some(NonVoter::Outside));
         let colour = member.map_or(&palette.faint[..], |span| palette.term(span.term));
@@ -71,15 +67,10 @@ impl<S: Surface> Painter<'_, S> {
             let sides: Vec<Line> = sides(&around).step_by(every).collect();
             self.surface.lines(pen.wide(1.4), &sides);
         }
-        let number = if role == Some(Role::Leader) {
-            &palette.panel
-        } else {
-            colour
-        };
+        let number = if role == Some(Role::Leader) { &palette.panel } else { colour };
         let digits = node.0.to_string();
         let left = BADGE_X - digits.len() as f64 * 3.5;
-        self.surface
-            .text(Pen::new(number).faded(visible), &digits, left, y + 4.0);
+        self.surface.text(Pen::new(number).faded(visible), &digits, left, y + 4.0);
         if self.is_narrow() {
             return;
         }
@@ -93,11 +84,7 @@ impl<S: Surface> Painter<'_, S> {
             None if self.event_index.is_outside(node, at) => "stopped".to_owned(),
             None => "crashed".to_owned(),
         };
-        let ink = if role == Some(Role::Leader) {
-            &palette.ink
-        } else {
-            &palette.dim
-        };
+        let ink = if role == Some(Role::Leader) { &palette.ink } else { &palette.dim };
         self.text(Pen::new(ink).faded(visible), &word, 31.0, y + 4.0);
     }
 }

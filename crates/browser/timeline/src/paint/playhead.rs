@@ -25,11 +25,7 @@ impl<S: Surface> Painter<'_, S> {
         };
         let text = self.scene.translator.text(&text);
         let width = text.chars().count() as f64 * 7.1 + 8.0;
-        let left = if x + 9.0 + width > self.width - RIGHT {
-            x - 4.0 - width
-        } else {
-            x + 9.0
-        };
+        let left = if x + 9.0 + width > self.width - RIGHT { x - 4.0 - width } else { x + 9.0 };
         Some((text, left.max(self.left + 2.0).min(self.width - RIGHT - width), width))
     }
 
@@ -46,16 +42,14 @@ impl<S: Surface> Painter<'_, S> {
             self.surface.rectangle(pen, [now, top - 2.0, 1.5, height - top]);
             return self.surface.polygons(pen, &[&pointer(now)]);
         };
-        self.surface
-            .rectangle(Pen::new(&palette.ink).faded(0.35), [now, top - 2.0, 1.5, height - top]);
+        self.surface.rectangle(Pen::new(&palette.ink).faded(0.35), [now, top - 2.0, 1.5, height - top]);
         let x = self.x(playhead).round();
         let pen = Pen::new(&palette.accent);
         let later = [x + 1.5, top, (self.width - RIGHT - x - 1.5).max(0.0), height - top];
         self.surface.rectangle(Pen::new(&palette.panel).faded(0.45), later);
         self.surface.rectangle(pen, [x, top - 2.0, 1.5, height - top]);
         self.surface.polygons(pen, &[&pointer(x)]);
-        self.surface
-            .rectangle(Pen::new(&palette.panel), [left - 2.0, top - 18.0, width, 14.0]);
+        self.surface.rectangle(Pen::new(&palette.panel), [left - 2.0, top - 18.0, width, 14.0]);
         self.surface.text(pen, &text, left + 2.0, top - 8.0);
     }
 }

@@ -41,10 +41,7 @@ pub(super) fn head([x0, y0, x1, y1]: Line) -> [(f64, f64); 3] {
 /// Returns the cross that marks a lost message.
 pub(super) fn cross([_, _, x, y]: Line) -> [Line; 2] {
     const ARM: f64 = 3.5;
-    [
-        [x - ARM, y - ARM, x + ARM, y + ARM],
-        [x + ARM, y - ARM, x - ARM, y + ARM],
-    ]
+    [[x - ARM, y - ARM, x + ARM, y + ARM], [x + ARM, y - ARM, x - ARM, y + ARM]]
 }
 
 /// Returns the bar that marks a message at a cut link.

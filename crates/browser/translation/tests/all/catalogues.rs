@@ -12,13 +12,7 @@ const NOT_SHOWN: &str = "crates/browser/translation/tests/not_shown.txt";
 /// Returns the path and the catalogue of each language that the page offers besides English.
 fn catalogues(name: &str) -> Vec<(String, Catalogue)> {
     let html = fs::read_to_string(root().join("www/index.html")).unwrap();
-    let list = html
-        .split_once("data-languages=\"en=English,")
-        .unwrap()
-        .1
-        .split_once('"')
-        .unwrap()
-        .0;
+    let list = html.split_once("data-languages=\"en=English,").unwrap().1.split_once('"').unwrap().0;
     let read = |language: &str| {
         let path = format!("www/texts/{}/{name}.txt", language.split_once('=').unwrap().0);
         let file = fs::read_to_string(root().join(&path)).unwrap();
@@ -32,10 +26,7 @@ fn catalogues(name: &str) -> Vec<(String, Catalogue)> {
 fn as_line(template: &Template) -> String {
     let mut names = BTreeSet::new();
     template.fill(|placeholder| {
-        let name = placeholder
-            .split(':')
-            .next()
-            .filter(|name| !name.is_empty() && !names.contains(*name));
+        let name = placeholder.split(':').next().filter(|name| !name.is_empty() && !names.contains(*name));
         let name = name.map_or((names.len() + 1).to_string(), str::to_owned);
         names.insert(name.clone());
         format!("{{{name}}}")
@@ -82,11 +73,8 @@ fn each_text_of_the_code_has_a_translation() {
 fn check_texts(name: &str, literals: &[Literal]) {
     let not_shown = fs::read_to_string(root().join(NOT_SHOWN)).unwrap();
     for (path, catalogue) in catalogues(name) {
-        let mut settled: BTreeSet<String> = not_shown
-            .lines()
-            .filter_map(Template::parse)
-            .map(|text| text.pattern())
-            .collect();
+        let mut settled: BTreeSet<String> =
+            not_shown.lines().filter_map(Template::parse).map(|text| text.pattern()).collect();
         settled.extend(catalogue.entries().iter().map(|entry| entry.english.pattern()));
         let translator = Translator::new(catalogue);
         let (mut missing, mut file) = (String::new(), "");

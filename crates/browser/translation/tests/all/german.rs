@@ -25,9 +25,7 @@ const BEFORE_NOUN: [&str; 6] = ["ein", "einem", "einen", "der", "jeder", "per"];
 fn words_have_one_gender_and_one_imperative() {
     let mut found = Vec::new();
     for folder in ["www/texts/de", "www/texts/de/lessons"] {
-        let paths = fs::read_dir(root().join(folder))
-            .unwrap()
-            .map(|file| file.unwrap().path());
+        let paths = fs::read_dir(root().join(folder)).unwrap().map(|file| file.unwrap().path());
         for path in paths.filter(|path| path.is_file()) {
             let text = fs::read_to_string(&path).unwrap().to_lowercase();
             let words = text.split(|sign: char| !sign.is_alphabetic() && sign != '-');

@@ -40,21 +40,12 @@ fn a_frame_keeps_the_settings_but_not_the_cluster() {
     let page = format!("{SITE}?nodes=3&embed=logs&cluster=x&down=1&learn=old#run=AB");
     for (target, wanted) in [
         (Target::WholePage, "?nodes=3&learn=old#run=AB"),
-        (
-            Target::Frame(&[("embed", "cluster")]),
-            "?nodes=3&learn=old&embed=cluster#run=AB",
-        ),
-        (
-            Target::Frame(&[("embed", "lesson"), ("learn", "a b")]),
-            "?nodes=3&embed=lesson&learn=a+b",
-        ),
+        (Target::Frame(&[("embed", "cluster")]), "?nodes=3&learn=old&embed=cluster#run=AB"),
+        (Target::Frame(&[("embed", "lesson"), ("learn", "a b")]), "?nodes=3&embed=lesson&learn=a+b"),
     ] {
         assert_eq!(Link::new(&page, target).address, format!("{SITE}{wanted}"));
     }
-    assert_eq!(
-        Link::new(&format!("{SITE}?embed=logs"), Target::WholePage).address,
-        SITE
-    );
+    assert_eq!(Link::new(&format!("{SITE}?embed=logs"), Target::WholePage).address, SITE);
     let code = Link::new(SITE, Target::Frame(&[("embed", "lesson"), ("learn", "star")])).frame_code(780);
     let wanted = format!(r#"src="{SITE}?embed=lesson&amp;learn=star" title="FTQueue" width="100%" height="780""#);
     assert_eq!(code, format!("<iframe {wanted}></iframe>"));
@@ -69,10 +60,7 @@ fn each_link_for_a_chat_warns_above_the_same_length_and_stays_whole() {
             assert!(link.address.ends_with(&content));
             let length = link.address.len();
             let wanted = format!("It has {length} characters, and some chat apps cut it off.");
-            assert_eq!(
-                link.warnings.first(),
-                (length > LENGTH_WITHOUT_WARNING).then_some(&wanted)
-            );
+            assert_eq!(link.warnings.first(), (length > LENGTH_WITHOUT_WARNING).then_some(&wanted));
         }
         assert!(Link::new(SITE, Target::LessonFrame(&content)).warnings.is_empty());
     }
@@ -86,16 +74,11 @@ fn a_local_address_says_who_cannot_open_it() {
                    [fe80::1] [::ffff:c0a8:1] laptop laptop.local nas.lan db.internal pi.home.arpa";
     let anywhere = "example.org me.github.io 172.15.0.1 172.32.0.1 192.169.0.1 100.63.0.1 100.128.0.1 128.0.0.1 \
                     [2001:db8::1] localhost.example.org 127.0.0.1.example.org 10.example.org localhost@example.org";
-    for (hosts, wanted) in [
-        (computer, Some("only on this computer")),
-        (network, Some("only in your network")),
-        (anywhere, None),
-    ] {
+    for (hosts, wanted) in
+        [(computer, Some("only on this computer")), (network, Some("only in your network")), (anywhere, None)]
+    {
         for host in hosts.split(' ') {
-            for page in [
-                format!("http://{host}/"),
-                format!("https://{host}:8443/a@b/localhost?c=127.0.0.1#d"),
-            ] {
+            for page in [format!("http://{host}/"), format!("https://{host}:8443/a@b/localhost?c=127.0.0.1#d")] {
                 for target in for_chats("AB").into_iter().chain([Target::Frame(&[("embed", "logs")])]) {
                     let said = Link::new(&page, target).with_warnings("");
                     let is_right = wanted.map_or(said.is_empty(), |words| said.contains(words));

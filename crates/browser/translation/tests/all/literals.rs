@@ -110,15 +110,7 @@ const CODE_BEFORE: [&str; 29] = [
     "data-do=format!(",
 ];
 /// Endings of the names of attributes and properties that people read.
-const READ_ATTRIBUTES: [&str; 7] = [
-    "title=",
-    "label=",
-    "placeholder=",
-    "description=",
-    "text=",
-    "hint=",
-    "alt=",
-];
+const READ_ATTRIBUTES: [&str; 7] = ["title=", "label=", "placeholder=", "description=", "text=", "hint=", "alt="];
 
 /// One line of a string literal.
 pub(crate) struct Literal {
@@ -226,11 +218,7 @@ fn add(file: &str, before: &str, text: &str, found: &mut Vec<Literal>) {
         || text.starts_with("//");
     for template in text.lines().filter_map(|line| Template::parse(line.trim())) {
         let looks_shown = before.ends_with('>') || !is_code && !looks_like_code(&template.pattern());
-        found.push(Literal {
-            file: file.to_owned(),
-            template,
-            looks_shown,
-        });
+        found.push(Literal { file: file.to_owned(), template, looks_shown });
     }
 }
 
@@ -244,7 +232,5 @@ fn looks_like_code(text: &str) -> bool {
         || starts(&['M'], |sign| sign.is_ascii_digit())
         || !text.contains(' ')
             && (is_camel_case || text.trim_end_matches('.').contains(['_', '-', '/', '=', '.', '[', '(']))
-        || ["sans-serif", "monospace", "}px", ":not("]
-            .iter()
-            .any(|code| text.contains(code))
+        || ["sans-serif", "monospace", "}px", ":not("].iter().any(|code| text.contains(code))
 }

@@ -35,10 +35,7 @@ fn captures_and_sentences_are_translated_in_turn() {
             "Refused its vote to Node 2: it voted for Node 3",
             "Verweigerte Knoten 2 die Stimme: er hat für Knoten 3 gestimmt",
         ),
-        (
-            "Committed entry 5 (§5.3). Node 1\nNode 2",
-            "Hat Eintrag 5 festgeschrieben (§5.3). Knoten 1\nKnoten 2",
-        ),
+        ("Committed entry 5 (§5.3). Node 1\nNode 2", "Hat Eintrag 5 festgeschrieben (§5.3). Knoten 1\nKnoten 2"),
         ("“vote once” and “Node 2”", "„einmal wählen“ und “Node 2”"),
         ("No event contains “Node 2”.", "Kein Ereignis enthält „Node 2“."),
         (&"Node 7; ".repeat(500), &"Knoten 7; ".repeat(500)),
@@ -53,10 +50,7 @@ fn unknown_parts_stay_english() {
     for (english, expected) in [
         ("salt and pepper", "salt and pepper"),
         ("Node 3: out of paper", "Knoten 3: out of paper"),
-        (
-            "Refused its vote to Node 2: no idea",
-            "Verweigerte Knoten 2 die Stimme: no idea",
-        ),
+        ("Refused its vote to Node 2: no idea", "Verweigerte Knoten 2 die Stimme: no idea"),
     ] {
         let translation = german().translate(english);
         assert_eq!((translation.text.as_str(), translation.is_complete), (expected, false));
@@ -74,18 +68,13 @@ fn a_mistake_is_reported_with_its_line() {
         ("{a}\n= {a}", "more than placeholders"),
     ] {
         let error = Catalogue::parse(&format!("\u{feff}yes\r\n= ja\r\n\n{entry}")).unwrap_err();
-        assert!(
-            error.line == 4 && error.to_string().contains(problem),
-            "{entry}: {error}"
-        );
+        assert!(error.line == 4 && error.to_string().contains(problem), "{entry}: {error}");
     }
 }
 
 #[test]
 fn a_catalogue_that_changes_nothing_returns_any_text_unchanged() {
-    let pieces: Vec<&str> = "{a}|{#b}|{name}|{|}| | |Node| and |12|1|.|, |“|”|ü|\u{12400}|\n|="
-        .split('|')
-        .collect();
+    let pieces: Vec<&str> = "{a}|{#b}|{name}|{|}| | |Node| and |12|1|.|, |“|”|ü|\u{12400}|\n|=".split('|').collect();
     let mut seed = 1_u64;
     let mut draw = |count: usize| -> String {
         let piece = |_| {

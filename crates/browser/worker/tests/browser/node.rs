@@ -25,42 +25,25 @@ async fn a_cluster_of_one_leads_writes_and_recovers() {
     let directory = fresh("one");
     let node = NodeSlot::boot(1, 1, Some(&directory));
     let (storage, recovery) = node.booted().await;
-    assert_eq!(
-        (storage, recovery.last_index, recovery.bytes),
-        (Storage::Opfs, LogIndex(0), 0)
-    );
+    assert_eq!((storage, recovery.last_index, recovery.bytes), (Storage::Opfs, LogIndex(0), 0));
     let term = node.leading().await;
     let session = node.open_session().await;
     let qid = node.create_queue(session, 1, 7).await;
     for item in 0..20 {
-        assert_eq!(
-            node.write(session, item as u64 + 2, Write::Push { qid, item }).await,
-            Answer::Pushed
-        );
+        assert_eq!(node.write(session, item as u64 + 2, Write::Push { qid, item }).await, Answer::Pushed);
     }
     drop(node);
 
     let node = NodeSlot::boot(1, 1, Some(&directory));
     let (_, recovery) = node.booted().await;
     assert_eq!(recovery.hard_state.term, term);
-    assert_eq!(
-        recovery.last_index,
-        LogIndex(1 + 1 + 1 + 20),
-        "a no-op, the session, the queue, its items"
-    );
+    assert_eq!(recovery.last_index, LogIndex(1 + 1 + 1 + 20), "a no-op, the session, the queue, its items");
     assert_eq!(recovery.dropped_bytes, 0);
     assert!(node.leading().await > term);
     let again = node.write(session, 21, Write::Push { qid, item: 19 }).await;
-    assert_eq!(
-        again,
-        Answer::Pushed,
-        "the node knows the last write by its number and does not apply it again"
-    );
+    assert_eq!(again, Answer::Pushed, "the node knows the last write by its number and does not apply it again");
     for item in 0..20 {
-        assert_eq!(
-            node.write(session, item as u64 + 22, Write::Pop { qid }).await,
-            Answer::Item(item)
-        );
+        assert_eq!(node.write(session, item as u64 + 22, Write::Pop { qid }).await, Answer::Item(item));
     }
     let request_id = node.request(Request::Read(Read::Qsize { qid }));
     assert_eq!(node.reply_to(request_id).await, Reply::Answered(Ok(Answer::Size(0))));
@@ -84,10 +67,7 @@ async fn a_damaged_log_is_refused_with_the_place_of_the_damage() {
 
     let node = NodeSlot::boot(1, 1, Some(&directory));
     let why = node.refused().await;
-    assert!(
-        why.contains("damaged") && why.contains("record 1") && why.contains("byte 64"),
-        "{why}"
-    );
+    assert!(why.contains("damaged") && why.contains("record 1") && why.contains("byte 64"), "{why}");
     scope::sleep(400).await;
     assert_eq!(node.take_messages().len(), 1, "a refused node sends nothing more");
     let mut log = slot::first_file(&directory, 1).await;
@@ -120,10 +100,7 @@ async fn a_torn_end_is_dropped_and_reported() {
 #[wasm_bindgen_test]
 async fn two_nodes_at_a_channel_elect_a_leader_and_keep_one_log() {
     let directory = fresh("two");
-    let nodes = [
-        NodeSlot::boot(1, 2, Some(&directory)),
-        NodeSlot::boot(2, 2, Some(&directory)),
-    ];
+    let nodes = [NodeSlot::boot(1, 2, Some(&directory)), NodeSlot::boot(2, 2, Some(&directory))];
     join(&nodes[0], &nodes[1]);
     let leader = first_to_lead(&nodes).await;
     let (leader, follower) = (&nodes[leader], &nodes[1 - leader]);
@@ -136,23 +113,12 @@ async fn two_nodes_at_a_channel_elect_a_leader_and_keep_one_log() {
     assert_eq!(leader.reply_to(request_id).await, Reply::Answered(Ok(Answer::Size(50))));
     let items = follower
         .reports("queue of 50 items", |report| {
-            report
-                .queues
-                .as_ref()?
-                .queues
-                .iter()
-                .find(|queue| queue.size == 50)
-                .map(|queue| queue.items.clone())
+            report.queues.as_ref()?.queues.iter().find(|queue| queue.size == 50).map(|queue| queue.items.clone())
         })
         .await;
     assert_eq!(items, (1..=items.len() as i64).collect::<Vec<_>>());
     let request_id = follower.request(Request::Read(Read::Qsize { qid }));
-    assert_eq!(
-        follower.reply_to(request_id).await,
-        Reply::NotLeader {
-            leader: Some(leader.id)
-        }
-    );
+    assert_eq!(follower.reply_to(request_id).await, Reply::NotLeader { leader: Some(leader.id) });
 }
 
 #[wasm_bindgen_test]
@@ -182,14 +148,10 @@ async fn stall(stall_ms: f64) {
     heartbeat(&channel.port2(), 2, epoch);
     scope::sleep(100).await;
     let messages = node.take_messages();
-    let timed_out = events(&messages)
-        .iter()
-        .any(|event| matches!(event, NodeEvent::Raft(Event::ElectionTimedOut { .. })));
+    let timed_out =
+        events(&messages).iter().any(|event| matches!(event, NodeEvent::Raft(Event::ElectionTimedOut { .. })));
     assert!(!timed_out, "{messages:?}");
-    assert!(
-        events(&messages).contains(&NodeEvent::Received { message: name(2) }),
-        "{messages:?}"
-    );
+    assert!(events(&messages).contains(&NodeEvent::Received { message: name(2) }), "{messages:?}");
 }
 
 #[wasm_bindgen_test]
@@ -202,10 +164,7 @@ async fn a_paused_node_does_nothing_until_it_is_resumed() {
     node.take_messages();
     scope::sleep(300).await;
     let messages = node.take_messages();
-    assert!(
-        !messages.iter().any(|message| matches!(message, FromNode::Reply { .. })),
-        "{messages:?}"
-    );
+    assert!(!messages.iter().any(|message| matches!(message, FromNode::Reply { .. })), "{messages:?}");
     node.send(&ToNode::SetPaused(false));
     assert_matches!(node.reply_to(request_id).await, Reply::SessionOpened(_));
 }
@@ -216,13 +175,9 @@ async fn a_frame_that_does_not_decode_is_counted_and_reported() {
     node.booted().await;
     let channel = MessageChannel::new().unwrap();
     node.connect(NodeId(2), channel.port1());
-    channel
-        .port2()
-        .post_message(&Uint8Array::from(&b"\x01nonsense"[..]))
-        .unwrap();
+    channel.port2().post_message(&Uint8Array::from(&b"\x01nonsense"[..])).unwrap();
     channel.port2().post_message(&"not even bytes".into()).unwrap();
-    node.reports("two bad frames", |report| (report.status.bad_frames == 2).then_some(()))
-        .await;
+    node.reports("two bad frames", |report| (report.status.bad_frames == 2).then_some(())).await;
 }
 
 #[wasm_bindgen_test]
@@ -257,15 +212,9 @@ async fn requests_that_come_together_are_written_and_reported_together() {
     }
     scope::sleep(100).await;
     let messages = node.take_messages();
-    let syncs = events(&messages)
-        .iter()
-        .filter(|event| matches!(event, NodeEvent::Synced { .. }))
-        .count();
+    let syncs = events(&messages).iter().filter(|event| matches!(event, NodeEvent::Synced { .. })).count();
     assert_eq!(syncs, 1, "flushes for 500 writes");
-    let reports = messages
-        .iter()
-        .filter(|message| matches!(message, FromNode::Report(_)))
-        .count() as f64;
+    let reports = messages.iter().filter(|message| matches!(message, FromNode::Report(_))).count() as f64;
     let intervals = (scope::wall_ms() - started) / f64::from(node::protocol::REPORT_INTERVAL_MS);
     assert!(reports <= intervals + 1.0, "{reports} reports in {intervals} intervals");
 }
@@ -278,12 +227,7 @@ async fn a_stopped_clock_prevents_elections() {
     node.send(&ToNode::Boot(Box::new(still)));
     node.booted().await;
     scope::sleep(500).await;
-    assert!(
-        !node
-            .take_messages()
-            .iter()
-            .any(|message| matches!(message, FromNode::Leading { .. }))
-    );
+    assert!(!node.take_messages().iter().any(|message| matches!(message, FromNode::Leading { .. })));
     node.send(&ToNode::SetClock(slot::clock()));
     node.leading().await;
 }
@@ -321,10 +265,7 @@ async fn the_inputs_of_a_node_are_recorded() {
     });
     channel.port2().set_onmessage(Some(on_message.as_ref().unchecked_ref()));
     let node = NodeSlot::unbooted(1);
-    node.post(
-        &slot::bytes(&ToNode::Boot(Box::new(boot(1, 1, None)))),
-        Some(channel.port1()),
-    );
+    node.post(&slot::bytes(&ToNode::Boot(Box::new(boot(1, 1, None)))), Some(channel.port1()));
     node.leading().await;
     for nonce in 0..20 {
         let (request, body) = (RequestId(nonce), Request::OpenSession { nonce });
@@ -333,19 +274,13 @@ async fn the_inputs_of_a_node_are_recorded() {
     node.send(&ToNode::Describe { request: RequestId(77) });
     let recorded = node
         .wait_for("Recorded", |message| match message {
-            FromNode::Recorded {
-                request: RequestId(77),
-                recorded,
-            } => Some(*recorded),
+            FromNode::Recorded { request: RequestId(77), recorded } => Some(*recorded),
             _ => None,
         })
         .await;
     let rebuilt = || {
         let segments = segments.borrow();
-        let Some(TapeSegment::Began {
-            origin: Origin::Disk { config, files, .. },
-            at,
-        }) = segments.first().cloned()
+        let Some(TapeSegment::Began { origin: Origin::Disk { config, files, .. }, at }) = segments.first().cloned()
         else {
             return None;
         };
@@ -370,10 +305,7 @@ async fn the_inputs_of_a_node_are_recorded() {
 async fn messages_pass_a_port_unchanged() {
     let channel = MessageChannel::new().unwrap();
     let message = ToNode::Boot(Box::new(boot(3, 5, Some("ftqueue/cluster-0-n5"))));
-    channel
-        .port1()
-        .post_message(&port::parcel(&codec::encode(&message)))
-        .unwrap();
+    channel.port1().post_message(&port::parcel(&codec::encode(&message))).unwrap();
     let (bytes, port) = port::unpack(&next_at(&channel.port2()).await.data()).expect("a parcel");
     assert_eq!(codec::decode::<ToNode>(&bytes).unwrap(), message);
     assert!(port.is_none());
@@ -406,23 +338,12 @@ fn heartbeat(port: &MessagePort, number: u64, epoch_wall_ms: f64) {
     };
     let now = Instant(((scope::wall_ms() - epoch_wall_ms) * 1_000.0) as u64);
     let frame = Message::AppendEntries(append);
-    let envelope = Envelope {
-        message: name(number),
-        epoch: Epoch::default(),
-        sent_at: now,
-        deliver_at: now,
-        frame,
-    };
-    port.post_message(&Uint8Array::from(codec::encode(&envelope).as_slice()))
-        .unwrap();
+    let envelope = Envelope { message: name(number), epoch: Epoch::default(), sent_at: now, deliver_at: now, frame };
+    port.post_message(&Uint8Array::from(codec::encode(&envelope).as_slice())).unwrap();
 }
 
 fn name(number: u64) -> MessageId {
-    MessageId {
-        from: NodeId(2),
-        boot: 1,
-        number,
-    }
+    MessageId { from: NodeId(2), boot: 1, number }
 }
 
 fn events(messages: &[FromNode]) -> Vec<NodeEvent> {
@@ -430,9 +351,7 @@ fn events(messages: &[FromNode]) -> Vec<NodeEvent> {
         FromNode::Report(report) => Some(report),
         _ => None,
     });
-    reports
-        .flat_map(|report| report.events.iter().map(|(_, event)| event.clone()))
-        .collect()
+    reports.flat_map(|report| report.events.iter().map(|(_, event)| event.clone())).collect()
 }
 
 async fn next_at(port: &MessagePort) -> MessageEvent {

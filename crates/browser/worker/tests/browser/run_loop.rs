@@ -80,15 +80,9 @@ async fn nothing_that_depends_on_a_failed_flush_is_sent() {
     let leads = |message: &FromNode| matches!(message, FromNode::Leading { .. });
     assert!(sent.borrow().iter().any(leads), "{sent:?}");
     sent.borrow_mut().clear();
-    let message = ToNode::Request {
-        request: RequestId(1),
-        body: Request::OpenSession { nonce: 1 },
-    };
+    let message = ToNode::Request { request: RequestId(1), body: Request::OpenSession { nonce: 1 } };
     let failed = run_loop.turn(iter::once(Arrival::Message(Box::new(message), None)), &send);
-    assert_eq!(
-        failed.unwrap_err().to_string(),
-        "the browser refused to flush the log: a cable"
-    );
+    assert_eq!(failed.unwrap_err().to_string(), "the browser refused to flush the log: a cable");
     assert!(sent.borrow().is_empty(), "{sent:?}");
 }
 
@@ -101,8 +95,7 @@ async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
     let sent = RefCell::new(Vec::new());
     let send = |batch: Batch<FromNode>| {
         let messages = batch.messages.into_iter();
-        sent.borrow_mut()
-            .extend(messages.filter(|message| !matches!(message, FromNode::Report(_))));
+        sent.borrow_mut().extend(messages.filter(|message| !matches!(message, FromNode::Report(_))));
     };
     let leads = |sent: &[FromNode]| sent.iter().any(|message| matches!(message, FromNode::Leading { .. }));
     while !leads(&sent.borrow()) || run_loop.synced.is_some() || run_loop.outbox.sync.is_some() {
@@ -120,9 +113,7 @@ async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
     let mut turns = 0;
     while scope::wall_ms() < started + 2.5 * f64::from(RETRY_PAUSE_MS) {
         turns += 1;
-        let next = run_loop
-            .turn(iter::once(open_session(turns)), &send)
-            .expect("a full disk is no failure");
+        let next = run_loop.turn(iter::once(open_session(turns)), &send).expect("a full disk is no failure");
         assert!(
             matches!(next, NextTurn::At { due_wall_ms: Some(due), .. } if due <= scope::wall_ms() + f64::from(RETRY_PAUSE_MS)),
             "it retries soon: {next:?}"
@@ -130,27 +121,13 @@ async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
         scope::sleep(20).await;
     }
     let lacking = Some("the disk is full".to_owned());
-    assert_eq!(
-        *sent.borrow(),
-        [FromNode::Room { lacking }],
-        "reported once, and nothing acknowledged"
-    );
+    assert_eq!(*sent.borrow(), [FromNode::Room { lacking }], "reported once, and nothing acknowledged");
     sent.borrow_mut().clear();
     // Committed data can be read all the while.
     let label = ftqueue::Label(7);
     let read = ask(1_000, Request::Read(ftqueue::Read::GetQid { label }));
-    run_loop
-        .turn(iter::once(read), &send)
-        .expect("a full disk is no failure");
-    let answered = |message: &FromNode| {
-        matches!(
-            message,
-            FromNode::Reply {
-                request: RequestId(1_000),
-                ..
-            }
-        )
-    };
+    run_loop.turn(iter::once(read), &send).expect("a full disk is no failure");
+    let answered = |message: &FromNode| matches!(message, FromNode::Reply { request: RequestId(1_000), .. });
     assert!(sent.borrow().iter().any(answered), "{:?}", sent.borrow());
     sent.borrow_mut().clear();
 
@@ -163,15 +140,7 @@ async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
     }
     let sent = sent.borrow();
     assert_eq!(sent[0], FromNode::Room { lacking: None });
-    let opened = |message: &FromNode| {
-        matches!(
-            message,
-            FromNode::Reply {
-                reply: Reply::SessionOpened(_),
-                ..
-            }
-        )
-    };
+    let opened = |message: &FromNode| matches!(message, FromNode::Reply { reply: Reply::SessionOpened(_), .. });
     assert_eq!(sent.iter().filter(|message| opened(message)).count(), turns as usize);
 }
 
@@ -180,11 +149,8 @@ async fn a_node_with_a_full_disk_keeps_running_and_acknowledges_later() {
 async fn a_marker_waits_for_the_next_write_but_not_for_long() {
     let mut run_loop = run_loop(&Rc::new(Cell::new(u32::MAX)), 0.0);
     let send = |_: Batch<FromNode>| {};
-    let written = |run_loop: &mut RunLoop| {
-        run_loop.disk.files_mut()[0]
-            .size()
-            .expect("files in memory know how long they are")
-    };
+    let written =
+        |run_loop: &mut RunLoop| run_loop.disk.files_mut()[0].size().expect("files in memory know how long they are");
     while run_loop.node.view().role != Role::Leader || !run_loop.outbox.disk.is_empty() || run_loop.synced.is_some() {
         run_loop.turn(iter::empty(), &send).expect("the disk is sound");
         scope::sleep(10).await;
@@ -218,30 +184,16 @@ async fn a_node_receives_messages_between_two_slow_flushes() {
         scope::sleep(10).await;
     }
     // The node is a candidate, and its vote is durable. Before the node learns this, time is stopped.
-    let stopped = ClockSetting {
-        rate: 0.0,
-        ..slot::clock()
-    };
+    let stopped = ClockSetting { rate: 0.0, ..slot::clock() };
     let message = ToNode::SetClock(stopped);
     let arrival = Arrival::Message(Box::new(message), None);
     let next = run_loop.turn(iter::once(arrival), &send).expect("the disk is sound");
     assert_eq!(flushes.get(), u32::MAX - 2, "one flush a turn");
-    assert_eq!(
-        next,
-        NextTurn::AtOnce { stalled: true },
-        "and the next turn comes at once"
-    );
+    assert_eq!(next, NextTurn::AtOnce { stalled: true }, "and the next turn comes at once");
     let now = run_loop.clock.now(scope::wall_ms());
     scope::sleep(30).await;
-    assert_eq!(
-        run_loop.clock.now(scope::wall_ms()),
-        now,
-        "it knows that time is stopped"
-    );
-    assert!(
-        run_loop.synced.is_some(),
-        "the node learns of the flush after it has received the messages"
-    );
+    assert_eq!(run_loop.clock.now(scope::wall_ms()), now, "it knows that time is stopped");
+    assert!(run_loop.synced.is_some(), "the node learns of the flush after it has received the messages");
 }
 
 /// A Worker can be terminated while its disk writes. A recorder that did not know of the write would find more on the
@@ -257,9 +209,7 @@ async fn the_recorder_receives_inputs_before_their_writes() {
         let segments = Rc::clone(&segments);
         Closure::<dyn FnMut(MessageEvent)>::new(move |event: MessageEvent| {
             let bytes = event.data().unchecked_into::<Uint8Array>().to_vec();
-            segments
-                .borrow_mut()
-                .push(codec::decode::<TapeSegment>(&bytes).expect("a segment"));
+            segments.borrow_mut().push(codec::decode::<TapeSegment>(&bytes).expect("a segment"));
         })
     };
     channel.port1().set_onmessage(Some(receive.as_ref().unchecked_ref()));
@@ -296,12 +246,8 @@ fn run_loop(flushes: &Rc<Cell<u32>>, flush_ms: f64) -> RunLoop {
 }
 
 fn run_loop_on(flushes: &Rc<Cell<u32>>, flush_ms: f64, is_full: &Rc<Cell<bool>>) -> RunLoop {
-    let disk = SmallFile {
-        file: MemoryLog::default(),
-        flushes: Rc::clone(flushes),
-        is_full: Rc::clone(is_full),
-        flush_ms,
-    };
+    let disk =
+        SmallFile { file: MemoryLog::default(), flushes: Rc::clone(flushes), is_full: Rc::clone(is_full), flush_ms };
     let boot = slot::boot(1, 1, None);
     let mut outbox = NodeOutbox::default();
     let (node, _) =
@@ -309,10 +255,6 @@ fn run_loop_on(flushes: &Rc<Cell<u32>>, flush_ms: f64, is_full: &Rc<Cell<bool>>)
     let ports = Ports::new(|_: NodeId, _: Vec<u8>| {});
     let disk = WorkerDisk::new([Box::new(disk), Box::new(MemoryLog::default())])
         .expect("files in memory know how long they are");
-    let platform = WorkerPlatform {
-        ports,
-        tape: None,
-        keeper: None,
-    };
+    let platform = WorkerPlatform { ports, tape: None, keeper: None };
     RunLoop::new(node, Clock::new(boot.clock), disk, platform, outbox)
 }

@@ -33,10 +33,7 @@ const HASHES: [(u64, u64); 20] = [
 #[cfg_attr(target_arch = "wasm32", wasm_bindgen_test)]
 #[cfg_attr(not(target_arch = "wasm32"), test)]
 fn twenty_seeds_are_the_same_runs_natively_and_in_wasm() {
-    let options = ScenarioOptions {
-        seconds: Some(5),
-        ..ScenarioOptions::default()
-    };
+    let options = ScenarioOptions { seconds: Some(5), ..ScenarioOptions::default() };
     let found: Vec<(u64, u64)> = (0..20)
         .map(|seed| run(&Scenario::drawn(seed, options), |_| true))
         .map(|outcome| (outcome.trace_hash, outcome.state_hash))

@@ -45,18 +45,8 @@ impl NodeSlot {
         let channel = MessageChannel::new().unwrap();
         let keeper = channel.port1();
         keeper.post_message(&JsValue::NULL).unwrap();
-        keeper.set_onmessage(Some(&Function::new_with_args(
-            "{ data }",
-            "if (!data) this.postMessage(0)",
-        )));
-        NodeSlot {
-            keeper,
-            disk: channel.port2(),
-            id: NodeId(id),
-            host,
-            received,
-            requests: Cell::default(),
-        }
+        keeper.set_onmessage(Some(&Function::new_with_args("{ data }", "if (!data) this.postMessage(0)")));
+        NodeSlot { keeper, disk: channel.port2(), id: NodeId(id), host, received, requests: Cell::default() }
     }
 
     /// Boots a node of a cluster of `members`.
@@ -91,12 +81,7 @@ impl NodeSlot {
                 return found;
             }
             let waited = scope::wall_ms() - started;
-            assert!(
-                waited < PATIENCE_MS,
-                "{} sent no {what}, but {:?}",
-                self.id,
-                self.received.borrow()
-            );
+            assert!(waited < PATIENCE_MS, "{} sent no {what}, but {:?}", self.id, self.received.borrow());
             scope::sleep(2).await;
         }
     }
@@ -177,11 +162,7 @@ impl NodeSlot {
     }
 
     pub(crate) async fn write(&self, session: SessionId, sequence: u64, write: Write) -> Answer {
-        let request_id = self.request(Request::Write {
-            session,
-            sequence: Sequence(sequence),
-            write,
-        });
+        let request_id = self.request(Request::Write { session, sequence: Sequence(sequence), write });
         match self.reply_to(request_id).await {
             Reply::Answered(Ok(answer)) => answer,
             other => panic!("{other:?}"),
@@ -189,10 +170,7 @@ impl NodeSlot {
     }
 
     pub(crate) async fn create_queue(&self, session: SessionId, sequence: u64, label: i64) -> QueueId {
-        match self
-            .write(session, sequence, Write::CreateQueue { label: Label(label) })
-            .await
-        {
+        match self.write(session, sequence, Write::CreateQueue { label: Label(label) }).await {
             Answer::Qid(qid) => qid,
             other => panic!("{other:?}"),
         }
@@ -219,32 +197,17 @@ pub(crate) fn boot(id: u8, members: u8, directory: Option<&str>) -> Boot {
         clock: clock(),
         ahead_ms_least: 0.0,
         directory: directory.map(String::from).ok_or_else(|| IN_MEMORY.into()),
-        links: (1..=members)
-            .filter(|peer| *peer != id)
-            .map(|peer| (NodeId(peer), quick()))
-            .collect(),
+        links: (1..=members).filter(|peer| *peer != id).map(|peer| (NodeId(peer), quick())).collect(),
         resume: None,
     }
 }
 
 pub(crate) fn clock() -> ClockSetting {
-    ClockSetting {
-        wall_ms: scope::wall_ms(),
-        virtual_now: Instant(0),
-        rate: 1.0,
-        until: None,
-    }
+    ClockSetting { wall_ms: scope::wall_ms(), virtual_now: Instant(0), rate: 1.0, until: None }
 }
 
 pub(crate) fn quick() -> LinkSettings {
-    LinkSettings {
-        delay_us: 1_000,
-        jitter_us: 0,
-        loss: 0.0,
-        duplicate: 0.0,
-        reorder: false,
-        cut: false,
-    }
+    LinkSettings { delay_us: 1_000, jitter_us: 0, loss: 0.0, duplicate: 0.0, reorder: false, cut: false }
 }
 
 /// Connects two nodes with a channel, as the page does.
@@ -261,8 +224,7 @@ pub(crate) fn fresh(name: &str) -> String {
 
 /// Opens the first log file of a node, with an empty second one.
 pub(crate) async fn first_file(directory: &str, id: u8) -> WorkerDisk {
-    let storage::OpenedFile { log, .. } = storage::open_file(directory, &format!("node-{id}.wal"))
-        .await
-        .expect("the log opens");
+    let storage::OpenedFile { log, .. } =
+        storage::open_file(directory, &format!("node-{id}.wal")).await.expect("the log opens");
     WorkerDisk::new([log, Box::new(MemoryLog::default())]).expect("a file knows how long it is")
 }

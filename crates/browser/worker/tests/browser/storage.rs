@@ -24,8 +24,7 @@ fn read(disk: &mut WorkerDisk) -> Vec<u8> {
 /// Truncates the first file to so many bytes.
 fn keep(disk: &mut WorkerDisk, keep: u64) {
     let again = Vec::new();
-    disk.resume_at(&OpenDisk { file: 0, keep, again })
-        .expect("the log can be shortened");
+    disk.resume_at(&OpenDisk { file: 0, keep, again }).expect("the log can be shortened");
 }
 
 #[wasm_bindgen_test]
@@ -106,28 +105,17 @@ async fn a_file_that_stays_taken_is_an_error() {
     let directory = fresh("taken");
     let _held = first_file(&directory, 7).await;
     let started = scope::wall_ms();
-    let error = storage::open_file(&directory, "node-7.wal")
-        .await
-        .err()
-        .expect("the file is taken");
+    let error = storage::open_file(&directory, "node-7.wal").await.err().expect("the file is taken");
     let waited = scope::wall_ms() - started;
-    let StorageError::Failed(why) = error else {
-        panic!("{error:?}")
-    };
+    let StorageError::Failed(why) = error else { panic!("{error:?}") };
     assert!(why.contains(&directory) && why.contains("node-7.wal"), "{why}");
     assert!(why.contains("another Worker or tab holds"), "{why}");
-    assert!(
-        waited >= f64::from(OPEN_WAIT_MS_MAX) && waited < 2.0 * f64::from(OPEN_WAIT_MS_MAX),
-        "waited {waited} ms"
-    );
+    assert!(waited >= f64::from(OPEN_WAIT_MS_MAX) && waited < 2.0 * f64::from(OPEN_WAIT_MS_MAX), "waited {waited} ms");
 }
 
 #[wasm_bindgen_test]
 async fn a_name_that_is_no_directory_is_an_error() {
-    let error = storage::open_file("ftqueue-test/..", "node-1.wal")
-        .await
-        .err()
-        .expect("the name is refused");
+    let error = storage::open_file("ftqueue-test/..", "node-1.wal").await.err().expect("the name is refused");
     assert!(error.to_string().contains("ftqueue-test/.."), "{error}");
 }
 
@@ -138,10 +126,7 @@ async fn without_files_the_worker_does_not_use_memory_by_itself() {
     let refused = "async () => { throw new DOMException('a private window', 'SecurityError'); }";
     let cases = [
         ("undefined", "this browser has no private file system here"),
-        (
-            refused,
-            "the browser refused to open its private file system: SecurityError: a private window",
-        ),
+        (refused, "the browser refused to open its private file system: SecurityError: a private window"),
     ];
     for (instead, why) in cases {
         let _browser = Replaced::by("StorageManager", "getDirectory", instead);
@@ -161,10 +146,7 @@ async fn without_files_the_worker_does_not_use_memory_by_itself() {
     let directory = fresh("refused");
     for (instead, expected) in access {
         let _browser = Replaced::by("FileSystemFileHandle", "createSyncAccessHandle", instead);
-        let error = storage::open_file(&directory, "node-1.wal")
-            .await
-            .err()
-            .expect("the file is refused");
+        let error = storage::open_file(&directory, "node-1.wal").await.err().expect("the file is refused");
         assert_eq!(mem::discriminant(&error), mem::discriminant(&expected), "{error:?}");
         assert!(error.to_string().ends_with(&expected.to_string()), "{error}");
     }
@@ -193,11 +175,7 @@ fn faulty_file(instead: &str) -> OpfsLog {
         }};
         return {{ ...honest, ...{instead} }};"
     ));
-    OpfsLog::new(
-        made.call0(&wasm_bindgen::JsValue::NULL)
-            .expect("the script runs")
-            .unchecked_into(),
-    )
+    OpfsLog::new(made.call0(&wasm_bindgen::JsValue::NULL).expect("the script runs").unchecked_into())
 }
 
 /// A Chromium answered −8, as an unsigned number, to a write on a full disk, and the write was acknowledged. Other
@@ -233,9 +211,7 @@ fn a_write_to_a_full_disk_is_retried() {
 fn a_write_is_believed_only_if_its_count_can_be_true() {
     let error_of = |instead: &str| {
         let mut log = disk(faulty_file(instead));
-        log.append(b"promised")
-            .and_then(|()| log.flush().map(drop))
-            .unwrap_err()
+        log.append(b"promised").and_then(|()| log.flush().map(drop)).unwrap_err()
     };
     for said in ["4294967287", "-9", "9", "NaN", "Infinity", "2.5"] {
         match error_of(&format!("{{ write: () => {said} }}")) {
@@ -246,10 +222,7 @@ fn a_write_is_believed_only_if_its_count_can_be_true() {
     assert_eq!(error_of("{ write: () => 0 }"), DiskError::NothingWritten);
     // The browser says that it wrote everything, but the file is shorter: after the first write, or after a flush.
     let (found, expected) = (0, 8);
-    assert_eq!(
-        error_of("{ write: (from) => from.length }"),
-        DiskError::WrongSize { found, expected }
-    );
+    assert_eq!(error_of("{ write: (from) => from.length }"), DiskError::WrongSize { found, expected });
     let expected_found = DiskError::WrongSize { found: 5, expected };
     assert_eq!(error_of("{ flush: () => { bytes.length = 5; } }"), expected_found);
 }
@@ -277,24 +250,17 @@ struct Replaced {
 
 impl Replaced {
     fn by(class: &'static str, method: &'static str, instead: &str) -> Replaced {
-        run(&format!(
-            "const at = {class}.prototype; at.kept = at.{method}; at.{method} = {instead};"
-        ));
+        run(&format!("const at = {class}.prototype; at.kept = at.{method}; at.{method} = {instead};"));
         Replaced { class, method }
     }
 }
 
 impl Drop for Replaced {
     fn drop(&mut self) {
-        run(&format!(
-            "const at = {}.prototype; at.{} = at.kept;",
-            self.class, self.method
-        ));
+        run(&format!("const at = {}.prototype; at.{} = at.kept;", self.class, self.method));
     }
 }
 
 fn run(script: &str) {
-    js_sys::Function::new_no_args(script)
-        .call0(&wasm_bindgen::JsValue::NULL)
-        .expect("the script runs");
+    js_sys::Function::new_no_args(script).call0(&wasm_bindgen::JsValue::NULL).expect("the script runs");
 }

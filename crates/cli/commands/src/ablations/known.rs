@@ -34,9 +34,7 @@ pub(super) fn check(table: &Path, jobs: Option<u16>) -> Result<Exit, String> {
     let differing = || {
         let mut found = Vec::new();
         while let Some(row) = rows.get(next.fetch_add(1, Ordering::Relaxed)) {
-            let violated = run(&row.scenario(), |_| true)
-                .violation
-                .map(|violation| violation.guarantee.name());
+            let violated = run(&row.scenario(), |_| true).violation.map(|violation| violation.guarantee.name());
             if violated != Some(row.guarantee.as_str()) {
                 let violated = violated.unwrap_or("nothing");
                 found.push(format!("{}: {violated}, not {}", row.rule.name(), row.guarantee));
@@ -52,10 +50,7 @@ pub(super) fn check(table: &Path, jobs: Option<u16>) -> Result<Exit, String> {
             .collect()
     });
     if found.is_empty() {
-        out::print(&format!(
-            "all {} rules are caught, each by the run of the table\n",
-            rows.len()
-        ))?;
+        out::print(&format!("all {} rules are caught, each by the run of the table\n", rows.len()))?;
         return Ok(Exit::Clean);
     }
     out::warn(&format!(

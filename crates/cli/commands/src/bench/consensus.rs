@@ -39,9 +39,7 @@ pub(crate) fn bench(args: &BenchCore) -> Result<Exit, String> {
     let cells = if args.peers {
         measure_with_peers(&signals)?
     } else {
-        collect(&signals, |case| {
-            core_bench::measure(case, &[OURS, OURS_BARE, RAFT_RS], || signals.received())
-        })?
+        collect(&signals, |case| core_bench::measure(case, &[OURS, OURS_BARE, RAFT_RS], || signals.received()))?
     };
     if args.json {
         let cells: Vec<Value> = cells.iter().map(json_of).collect();
@@ -52,10 +50,7 @@ pub(crate) fn bench(args: &BenchCore) -> Result<Exit, String> {
     let slower = cells.iter().filter(|cell| ratio(cell, HOSTED, TIKV) < 1.0);
     let slower: Vec<String> = slower.map(|cell| cell.case.to_string()).collect();
     if !slower.is_empty() {
-        out::warn(&format!(
-            "FTQueue's core is slower than raft-rs with {}",
-            slower.join("; ")
-        ));
+        out::warn(&format!("FTQueue's core is slower than raft-rs with {}", slower.join("; ")));
         return Ok(Exit::Violation);
     }
     Ok(signals.exit_code().map_or(Exit::Clean, Exit::Interrupted))
@@ -84,9 +79,9 @@ fn measure_with_peers(signals: &Signals) -> Result<Vec<Cell>, String> {
         let cell = lines.next().and_then(|line| serde_json::from_str(&line.ok()?).ok());
         match cell.filter(|cell: &Cell| cell.case == case && cell.cores.len() == OMNIPAXOS + 1) {
             // Ctrl-C ends both programs.
-            None if !signals.received() => Err(format!(
-                "{PEERS} printed no result for {case}. Install it from the same version as ftq"
-            )),
+            None if !signals.received() => {
+                Err(format!("{PEERS} printed no result for {case}. Install it from the same version as ftq"))
+            }
             cell => Ok(cell),
         }
     });

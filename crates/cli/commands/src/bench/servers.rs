@@ -100,9 +100,7 @@ pub(crate) fn bench(args: &BenchServers) -> Result<Exit, String> {
         targets.push(Target::Etcd(Interface::Json));
         match peers::find() {
             Ok(_) => targets.push(Target::Etcd(Interface::Grpc)),
-            Err(why) => out::warn(&format!(
-                "etcd is measured only through its slower JSON gateway: gRPC {why}"
-            )),
+            Err(why) => out::warn(&format!("etcd is measured only through its slower JSON gateway: gRPC {why}")),
         }
     }
     targets.push(Target::Shared);
@@ -162,11 +160,7 @@ struct Row {
 
 impl Row {
     fn of(target: Target) -> Row {
-        Row {
-            target,
-            cells: Default::default(),
-            idle_bytes: Vec::new(),
-        }
+        Row { target, cells: Default::default(), idle_bytes: Vec::new() }
     }
 
     fn name(&self) -> String {
@@ -255,12 +249,7 @@ fn text_of(rows: &[Row], full: &[Full], outages: &[u64], binary: u64) -> String 
         }
     }
     text.push('\n');
-    for Full {
-        items,
-        node_bytes,
-        start_ms,
-    } in full
-    {
+    for Full { items, node_bytes, start_ms } in full {
         let memory = megabytes(*node_bytes);
         text +=
             &format!("With {items} items: {memory} MB a node, and {start_ms} ms from the start to the first answer\n");

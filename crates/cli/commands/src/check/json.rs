@@ -9,12 +9,8 @@ use serde_json::{Value, json};
 use super::report::Judged;
 
 pub(super) fn json(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> Value {
-    let line = |line: Line| {
-        files
-            .all
-            .get(line.file as usize)
-            .map(|file| json!({ "file": file.name, "line": line.number }))
-    };
+    let line =
+        |line: Line| files.all.get(line.file as usize).map(|file| json!({ "file": file.name, "line": line.number }));
     let leaders = runs.iter().flat_map(|Judged { run, reigns, .. }| {
         reigns.iter().map(move |reign| {
             let warnings = reign.warnings.iter().map(|warnings| {
@@ -73,9 +69,8 @@ pub(super) fn json(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> Va
     });
     let summaries = runs.iter().map(|judged| {
         let (run, nodes) = (&judged.run, judged.source.nodes_at(judged.source.span().1));
-        let nodes = nodes
-            .iter()
-            .map(|it| json!({ "name": it.name, "role": it.role, "term": it.term, "commit": it.commit }));
+        let nodes =
+            nodes.iter().map(|it| json!({ "name": it.name, "role": it.role, "term": it.term, "commit": it.commit }));
         let details = judged
             .answer
             .details
@@ -112,9 +107,7 @@ pub(super) fn json(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> Va
         })
     });
     let mut quoted = HashSet::new();
-    let complaints = runs
-        .iter()
-        .flat_map(|Judged { run, .. }| run.complaints.iter().map(move |it| (run, it)));
+    let complaints = runs.iter().flat_map(|Judged { run, .. }| run.complaints.iter().map(move |it| (run, it)));
     let complaints = complaints.filter(|(_, it)| quoted.insert(it.line)).map(|(run, it)| {
         json!({
             "level": it.level.name(),

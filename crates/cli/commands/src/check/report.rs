@@ -41,16 +41,7 @@ impl<'a> Judged<'a> {
         if let Some(violation) = &violation {
             (answer.headline, answer.summary) = (format!("broken: {violation}"), String::new());
         }
-        Ok(Judged {
-            source,
-            answer,
-            wrong_step,
-            stall: observed::stall(&run),
-            reigns,
-            run,
-            judgements,
-            violation,
-        })
+        Ok(Judged { source, answer, wrong_step, stall: observed::stall(&run), reigns, run, judgements, violation })
     }
 
     fn failures(&self) -> impl Iterator<Item = &Event> {
@@ -63,25 +54,16 @@ impl<'a> Judged<'a> {
     }
 
     pub(super) fn worst(&self) -> Verdict {
-        let verdicts = self
-            .judgements
-            .iter()
-            .map(|it| it.verdict)
-            .chain(self.violation.iter().map(|_| Verdict::Broken));
+        let verdicts =
+            self.judgements.iter().map(|it| it.verdict).chain(self.violation.iter().map(|_| Verdict::Broken));
         let is_suspected = self.judgements.iter().any(|it| it.finding.is_some());
-        verdicts
-            .max()
-            .filter(|worst| *worst == Verdict::Broken || !is_suspected)
-            .unwrap_or(Verdict::Unknown)
+        verdicts.max().filter(|worst| *worst == Verdict::Broken || !is_suspected).unwrap_or(Verdict::Unknown)
     }
 }
 
 /// Returns a text without the signs that would give orders to a terminal.
 pub(crate) fn printable(text: &str) -> String {
-    text.replace(
-        |sign: char| sign.is_control() && !['\n', '\t'].contains(&sign),
-        "\u{fffd}",
-    )
+    text.replace(|sign: char| sign.is_control() && !['\n', '\t'].contains(&sign), "\u{fffd}")
 }
 
 /// Returns a line as editors open it, such as `n1.log:17`.
@@ -113,11 +95,7 @@ pub(super) fn text(runs: &[Judged<'_>], files: &Files, notices: &[String]) -> St
 
 fn describe(judged: &Judged<'_>, files: &Files, quotes_complaints: bool, lines: &mut Vec<String>) {
     let Judged { run, answer, .. } = judged;
-    let title = if run.title.is_empty() {
-        String::new()
-    } else {
-        format!("{}: ", run.title)
-    };
+    let title = if run.title.is_empty() { String::new() } else { format!("{}: ", run.title) };
     lines.push(title + &answer.headline);
     // The faults below have the same sentences.
     let is_repeated = judged.worst() == Verdict::Broken || judged.wrong_step.is_some() || judged.stall.is_some();
@@ -140,15 +118,9 @@ fn describe(judged: &Judged<'_>, files: &Files, quotes_complaints: bool, lines: 
 fn describe_complaints(run: &Run, files: &Files, lines: &mut Vec<String>) {
     lines.extend((!run.complaints.is_empty()).then(|| "\nThe lines complain of:".to_owned()));
     for complaint in run.complaints.iter().take(COMPLAINTS_MAX) {
-        let at = complaint
-            .at_us
-            .map(|at_us| format!(", last at {}", run.clock.text(at_us)));
+        let at = complaint.at_us.map(|at_us| format!(", last at {}", run.clock.text(at_us)));
         let (level, extent) = (complaint.level.name(), complaint.extent());
-        lines.push(format!(
-            "  {level}, {extent}{}{}",
-            at.unwrap_or_default(),
-            reference(files, complaint.line)
-        ));
+        lines.push(format!("  {level}, {extent}{}{}", at.unwrap_or_default(), reference(files, complaint.line)));
         lines.push(format!("      {}", complaint.text));
     }
     let more = run.complaints.len().saturating_sub(COMPLAINTS_MAX);
@@ -164,16 +136,9 @@ fn describe_files(judged: &Judged<'_>, lines: &mut Vec<String>) {
     head.push(format!("from {} to {}", run.clock.text(first), run.clock.text(last)));
     head.retain(|part| !part.is_empty());
     lines.push(head.join(", "));
-    let renamed = run
-        .nodes
-        .iter()
-        .filter(|node| node.name != node.id)
-        .map(|node| format!("{} = {}", node.name, node.id));
-    lines.extend(
-        renamed
-            .reduce(|all, one| format!("{all}, {one}"))
-            .map(|all| format!("  {all}")),
-    );
+    let renamed =
+        run.nodes.iter().filter(|node| node.name != node.id).map(|node| format!("{} = {}", node.name, node.id));
+    lines.extend(renamed.reduce(|all, one| format!("{all}, {one}")).map(|all| format!("  {all}")));
     lines.extend(run.notices.iter().map(|notice| format!("  Note: {notice}")));
 }
 
@@ -185,38 +150,18 @@ fn describe_leaders(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>)
     lines.extend((skipped > 0).then(|| format!("  {skipped} earlier ones are left out; --json lists all")));
     for reign in &reigns[skipped..] {
         let (at, name) = (run.clock.text(reign.from_us), run.name(reign.node));
-        let term = reign
-            .term
-            .map_or("an unknown term".to_owned(), |term| format!("term {term}"));
-        lines.push(format!(
-            "  {at}  {name} leads {term}{}",
-            see(run.events[reign.event].line)
-        ));
+        let term = reign.term.map_or("an unknown term".to_owned(), |term| format!("term {term}"));
+        lines.push(format!("  {at}  {name} leads {term}{}", see(run.events[reign.event].line)));
         let source = reign.reason_event.map(|it| see(run.events[it].line));
         lines.extend(
             (!reign.reason.is_empty()).then(|| format!("      {}{}", reign.reason, source.unwrap_or_default())),
         );
-        lines.extend(
-            reign
-                .leaderless
-                .map(|leaderless| format!("      {}", leaderless.sentence())),
-        );
+        lines.extend(reign.leaderless.map(|leaderless| format!("      {}", leaderless.sentence())));
         for warnings in reign.warnings.iter().take(WARNINGS_MAX) {
             let event = &run.events[warnings.event];
-            let (at, node) = (
-                run.clock.text(event.at_us),
-                event.node.map_or("fault", |node| run.name(node)),
-            );
-            let times = if warnings.count > 1 {
-                format!(", {} times", warnings.count)
-            } else {
-                String::new()
-            };
-            lines.push(format!(
-                "      before: {at}  {node}: {}{times}{}",
-                run.describe(event),
-                see(event.line)
-            ));
+            let (at, node) = (run.clock.text(event.at_us), event.node.map_or("fault", |node| run.name(node)));
+            let times = if warnings.count > 1 { format!(", {} times", warnings.count) } else { String::new() };
+            lines.push(format!("      before: {at}  {node}: {}{times}{}", run.describe(event), see(event.line)));
         }
         let more = reign.warnings.len().saturating_sub(WARNINGS_MAX);
         lines.extend((more > 0).then(|| format!("      before: {}", counted(more as u64, "more warning"))));
@@ -244,11 +189,7 @@ fn describe_faults(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) 
     let mut add = |title: String, sentences: &[&str], finding: Option<&Finding>| {
         let at = finding.map(|it| format!(", at {}", run.clock.text(it.at_us)));
         let node = finding.and_then(|it| Some(format!(" by {}", it.node.as_ref()?)));
-        lines.push(format!(
-            "\n{title}{}{}",
-            at.unwrap_or_default(),
-            node.unwrap_or_default()
-        ));
+        lines.push(format!("\n{title}{}{}", at.unwrap_or_default(), node.unwrap_or_default()));
         lines.extend(sentences.iter().map(|sentence| format!("  {sentence}")));
         for line in finding.iter().flat_map(|it| &it.lines) {
             for text in files.quote(*line).unwrap_or_default().trim().split('\n') {
@@ -259,30 +200,14 @@ fn describe_faults(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) 
     };
     let is_verdict = |step: &WrongStep| judged.judgements.iter().any(|it| it.text == step.text);
     if let Some(step) = judged.wrong_step.as_ref().filter(|step| !is_verdict(step)) {
-        add(
-            "The first wrong step".to_owned(),
-            &[&step.text, &step.rule],
-            Some(&step.finding),
-        );
+        add("The first wrong step".to_owned(), &[&step.text, &step.rule], Some(&step.finding));
     }
-    let mut found = Vec::from_iter(
-        judged
-            .judgements
-            .iter()
-            .filter(|it| it.verdict == Verdict::Broken || it.finding.is_some()),
-    );
+    let mut found =
+        Vec::from_iter(judged.judgements.iter().filter(|it| it.verdict == Verdict::Broken || it.finding.is_some()));
     found.sort_by_key(|it| (it.verdict != Verdict::Broken, it.finding.as_ref().map(|it| it.at_us)));
     for it in found {
-        let verdict = if it.verdict == Verdict::Broken {
-            "broken"
-        } else {
-            "suspected"
-        };
-        let rule = judged
-            .wrong_step
-            .iter()
-            .filter(|step| step.text == it.text)
-            .map(|step| &*step.rule);
+        let verdict = if it.verdict == Verdict::Broken { "broken" } else { "suspected" };
+        let rule = judged.wrong_step.iter().filter(|step| step.text == it.text).map(|step| &*step.rule);
         add(
             format!("{verdict}: {}", it.guarantee.name()),
             &Vec::from_iter([&*it.text].into_iter().chain(rule)),
@@ -290,11 +215,7 @@ fn describe_faults(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) 
         );
     }
     if let Some(stall) = &judged.stall {
-        add(
-            "A lead, not proven: where progress stops".to_owned(),
-            &[&stall.text],
-            Some(&stall.finding),
-        );
+        add("A lead, not proven: where progress stops".to_owned(), &[&stall.text], Some(&stall.finding));
     }
     for (number, event) in judged.failures().take(LEADERS_MAX).enumerate() {
         lines.extend((number == 0).then(|| "\nThe tester reports:".to_owned()));
@@ -310,10 +231,7 @@ fn describe_faults(judged: &Judged<'_>, files: &Files, lines: &mut Vec<String>) 
 /// Adds one line for the guarantees that have held, and one for those that cannot be judged.
 fn describe_rest(judged: &Judged<'_>, lines: &mut Vec<String>) {
     for (verdict, hint) in [(Verdict::Held, ""), (Verdict::Unknown, " (--json says why)")] {
-        let with_it = judged
-            .judgements
-            .iter()
-            .filter(|it| it.verdict == verdict && it.finding.is_none());
+        let with_it = judged.judgements.iter().filter(|it| it.verdict == verdict && it.finding.is_none());
         let names = Vec::from_iter(with_it.map(|it| it.guarantee.name())).join(", ");
         lines.extend((!names.is_empty()).then(|| format!("{}: {names}{hint}", verdict.words())));
     }

@@ -30,11 +30,7 @@ pub(crate) fn read(paths: &[PathBuf]) -> Result<Source, String> {
         }
         let is_visible =
             |entry: &walkdir::DirEntry| entry.depth() == 0 || !entry.file_name().to_string_lossy().starts_with('.');
-        for entry in WalkDir::new(path)
-            .sort_by_file_name()
-            .into_iter()
-            .filter_entry(is_visible)
-        {
+        for entry in WalkDir::new(path).sort_by_file_name().into_iter().filter_entry(is_visible) {
             let path = entry.map_err(|error| error.to_string())?.into_path();
             // Kubernetes keeps its logs behind symbolic links.
             if let Some(file) = path.metadata().ok().filter(|file| file.is_file()) {
@@ -55,11 +51,7 @@ pub(crate) fn read(paths: &[PathBuf]) -> Result<Source, String> {
         // The readers find nodes and keys in the names of folders, and expect slashes between them.
         let name = path.display().to_string().replace(MAIN_SEPARATOR, "/");
         let bytes = load(path)?;
-        if found.len() == 1
-            && [RECORDED, &sim::file::MAGIC[..]]
-                .iter()
-                .any(|magic| bytes.starts_with(magic))
-        {
+        if found.len() == 1 && [RECORDED, &sim::file::MAGIC[..]].iter().any(|magic| bytes.starts_with(magic)) {
             let run = ReplayedRun::of_any(bytes.clone()).map_err(|error| format!("{name}: {error}"))?;
             return Ok(Source::Own(Box::new(run), bytes));
         }
@@ -72,10 +64,7 @@ pub(crate) fn read(paths: &[PathBuf]) -> Result<Source, String> {
 fn load(path: &Path) -> Result<Vec<u8>, String> {
     let mut bytes = Vec::new();
     let read = match path == Path::new("-") {
-        true => stdin()
-            .take(BYTES_MAX as u64 + 1)
-            .read_to_end(&mut bytes)
-            .map(|_| bytes),
+        true => stdin().take(BYTES_MAX as u64 + 1).read_to_end(&mut bytes).map(|_| bytes),
         false => files::read(path, BYTES_MAX),
     };
     read.map_err(|error| format!("{}: {error}", path.display()))

@@ -91,13 +91,8 @@ enum Action {
 }
 
 fn number(text: &str) -> Result<NodeId, String> {
-    let number = text
-        .parse()
-        .ok()
-        .filter(|number| (1..=MEMBERS_MAX as u8).contains(number));
-    number
-        .map(NodeId)
-        .ok_or_else(|| format!("use the number of a node, 1 to {MEMBERS_MAX}"))
+    let number = text.parse().ok().filter(|number| (1..=MEMBERS_MAX as u8).contains(number));
+    number.map(NodeId).ok_or_else(|| format!("use the number of a node, 1 to {MEMBERS_MAX}"))
 }
 
 fn newcomer(text: &str) -> Result<Newcomer, String> {
@@ -120,31 +115,21 @@ pub(super) fn is_command(line: &str) -> bool {
 
 /// Returns the lines that complete the last word of this one.
 pub(super) fn completions(line: &str) -> impl Iterator<Item = &'static str> {
-    let all = [
-        "members",
-        "members add",
-        "members remove",
-        "members promote",
-        "members transfer",
-    ];
-    all.into_iter()
-        .filter(move |full| full.strip_prefix(line).is_some_and(|rest| !rest.contains(' ')))
+    let all = ["members", "members add", "members remove", "members promote", "members transfer"];
+    all.into_iter().filter(move |full| full.strip_prefix(line).is_some_and(|rest| !rest.contains(' ')))
 }
 
 /// Runs a line of a pipe or of the prompt. Returns the answer, and the exit code that fits.
 pub(super) fn answer_line(session: &Session, line: &str, patience: Duration) -> (String, Exit) {
     // `during` also forgets the signal that cancelled an earlier line.
     match session.signals.during(|| Line::try_parse_from(line.split_whitespace())) {
-        Ok(Line {
-            command: MembersCommand::Members(members),
-        }) => match members.run(session, patience) {
+        Ok(Line { command: MembersCommand::Members(members) }) => match members.run(session, patience) {
             Ok(roster) => (members.text(&roster), Exit::Clean),
             Err(failure) => failure,
         },
-        Err(error) => (
-            error.to_string().trim_end().to_owned(),
-            if error.use_stderr() { Exit::Refused } else { Exit::Clean },
-        ),
+        Err(error) => {
+            (error.to_string().trim_end().to_owned(), if error.use_stderr() { Exit::Refused } else { Exit::Clean })
+        }
     }
 }
 
@@ -165,19 +150,9 @@ impl Members {
     fn wanted(&self) -> Option<MemberRequest> {
         Some(match self.action.as_ref()? {
             Action::List => return None,
-            Action::Add {
-                nodes,
-                learner,
-                priority,
-            } => {
-                let nodes = nodes.iter().map(|node| Newcomer {
-                    priority: *priority,
-                    ..node.clone()
-                });
-                MemberRequest::Add(
-                    nodes.collect(),
-                    if *learner { Standing::Learner } else { Standing::Voter },
-                )
+            Action::Add { nodes, learner, priority } => {
+                let nodes = nodes.iter().map(|node| Newcomer { priority: *priority, ..node.clone() });
+                MemberRequest::Add(nodes.collect(), if *learner { Standing::Learner } else { Standing::Voter })
             }
             Action::Remove { nodes } => MemberRequest::Remove(nodes.clone()),
             Action::Promote { nodes } => MemberRequest::Promote(nodes.clone()),
@@ -212,13 +187,9 @@ impl Members {
                 }
             }
         };
-        let ended = session
-            .signals
-            .during(|| admin::run_while(work, || session.signals.received().is_none()));
+        let ended = session.signals.during(|| admin::run_while(work, || session.signals.received().is_none()));
         let cancelled = || {
-            Err(MemberRequestError::Unknown(
-                "the command was cancelled, but the cluster continues a change".to_owned(),
-            ))
+            Err(MemberRequestError::Unknown("the command was cancelled, but the cluster continues a change".to_owned()))
         };
         match ended.map_err(|why| (why, Exit::Refused))?.unwrap_or_else(cancelled) {
             Ok((roster, true)) => Ok(roster),
@@ -236,11 +207,7 @@ impl Members {
         if self.json {
             return serde_json::json!(roster).to_string();
         }
-        let width = roster
-            .members
-            .iter()
-            .map(|member| member.node().address().len())
-            .fold("address".len(), usize::max);
+        let width = roster.members.iter().map(|member| member.node().address().len()).fold("address".len(), usize::max);
         let mut text = format!("node  {:width$}  role     priority  state", "address");
         for member in &roster.members {
             let role = match member.standing {
@@ -255,16 +222,11 @@ impl Members {
                 Part::Outside => "; leaves",
             };
             let (address, state) = (member.node().address(), state(roster, member));
-            text += &format!(
-                "\n{:>4}  {address:width$}  {role:7}  {:>8}  {state}{goal}",
-                member.id, member.priority
-            );
+            text += &format!("\n{:>4}  {address:width$}  {role:7}  {:>8}  {state}{goal}", member.id, member.priority);
         }
         if roster.leader.is_none() {
-            text += &format!(
-                "\nNo leader answered. This list is from Node {}, and can be outdated",
-                roster.answered_by
-            );
+            text +=
+                &format!("\nNo leader answered. This list is from Node {}, and can be outdated", roster.answered_by);
         }
         text
     }
@@ -282,30 +244,19 @@ fn state(roster: &Roster, member: &RosterMember) -> String {
 fn awaited(roster: &Roster) -> impl Iterator<Item = &RosterMember> {
     let voters = || roster.members.iter().filter(|node| node.goal == Part::Voter);
     let has_newcomer = voters().any(|node| node.standing == Part::Learner);
-    voters().filter(move |node| {
-        if has_newcomer {
-            node.standing == Part::Learner
-        } else {
-            node.problem.is_some()
-        }
-    })
+    voters().filter(move |node| if has_newcomer { node.standing == Part::Learner } else { node.problem.is_some() })
 }
 
 /// Returns a further line for each node that a change waits for.
 fn waits_for(roster: &Roster) -> String {
-    let leader = roster
-        .member(NodeId(roster.answered_by))
-        .map(|leader| leader.node().address());
+    let leader = roster.member(NodeId(roster.answered_by)).map(|leader| leader.node().address());
     let mut text = String::new();
     for member in awaited(roster) {
         let node = member.node();
         text += &format!("\n  {} at {} {}", node.id, node.address(), state(roster, member));
         if let (Some(leader), Some(_), Part::Learner) = (&leader, &member.problem, member.standing) {
             let listen = if node.is_local() { "" } else { " --listen 0.0.0.0" };
-            text += &format!(
-                "\n  Start it there:  ftq node --join {leader} --id {}{listen}",
-                member.id
-            );
+            text += &format!("\n  Start it there:  ftq node --join {leader} --id {}{listen}", member.id);
         }
     }
     text
@@ -313,10 +264,7 @@ fn waits_for(roster: &Roster) -> String {
 
 /// Returns why a change has not ended, and the commands that unblock or withdraw it.
 fn unfinished(roster: &Roster, action: Option<&Action>) -> String {
-    let mut text = format!(
-        "the change has not ended; the cluster finishes it when it can{}",
-        waits_for(roster)
-    );
+    let mut text = format!("the change has not ended; the cluster finishes it when it can{}", waits_for(roster));
     // The plan can also have the goals of earlier commands.
     let (for_new, for_leaving) = match action {
         Some(Action::Remove { .. } | Action::Add { learner: true, .. }) => {
@@ -324,14 +272,8 @@ fn unfinished(roster: &Roster, action: Option<&Action>) -> String {
         }
         _ => ("To withdraw it", "To keep the voters that leave"),
     };
-    for (standing, undo, purpose) in [
-        (Part::Learner, "remove", for_new),
-        (Part::Voter, "promote", for_leaving),
-    ] {
-        let changing = roster
-            .members
-            .iter()
-            .filter(|node| node.standing == standing && node.goal != standing);
+    for (standing, undo, purpose) in [(Part::Learner, "remove", for_new), (Part::Voter, "promote", for_leaving)] {
+        let changing = roster.members.iter().filter(|node| node.standing == standing && node.goal != standing);
         let numbers: Vec<String> = changing.map(|node| node.id.to_string()).collect();
         if !numbers.is_empty() {
             text += &format!("\n{purpose}:  ftq client members {undo} {}", numbers.join(" "));

@@ -16,11 +16,7 @@ pub(super) fn lines_to_text() -> String {
     let described = |line: &Line| {
         let arguments = Vec::from_iter(line.arguments().iter().map(|(name, _)| *name)).join(", ");
         let (name, body) = (line.name(), line.body());
-        format!(
-            "{} ({})\n  {name} = {body}\n  arguments: {arguments}\n\n",
-            line.question(),
-            line.source()
-        )
+        format!("{} ({})\n  {name} = {body}\n  arguments: {arguments}\n\n", line.question(), line.source())
     };
     String::from_iter(Line::ALL.iter().map(described)) + "Change one: ftq edit 'copies_needed = 1'\n"
 }
@@ -58,25 +54,16 @@ impl Answer<'_> {
         lines.push(match self.verdict {
             // The detail names only the calls since the last answers that fit.
             Verdict::Unsafe(found) if found.violation.guarantee == sim::check::Guarantee::Linearizable => {
-                format!(
-                    "Unsafe: after the earlier answers of the run, {}.",
-                    found.violation.detail
-                )
+                format!("Unsafe: after the earlier answers of the run, {}.", found.violation.detail)
             }
             Verdict::Unsafe(found) => format!("Unsafe: {}.", found.violation.detail),
             Verdict::Stuck(stall, _) => {
-                format!(
-                    "Stuck: a majority gets nothing done {}, although Raft would.",
-                    stall.condition
-                )
+                format!("Stuck: a majority gets nothing done {}, although Raft would.", stall.condition)
             }
             Verdict::NothingFound(_) => "Nothing found. That does not show that the edit is safe.".to_owned(),
         });
         if let Some(found) = self.verdict.finding() {
-            lines.push(format!(
-                "\nThe run, with {}:",
-                counted(found.scenario.settings.nodes, "node")
-            ));
+            lines.push(format!("\nThe run, with {}:", counted(found.scenario.settings.nodes, "node")));
             lines.extend(self.story(found));
         }
         if let Some(searched) = self.verdict.searched() {
@@ -87,10 +74,7 @@ impl Answer<'_> {
         }
         lines.push(format!("\nThis took {:.1} s.", self.wall_seconds));
         lines.extend(self.file.map(|file| {
-            format!(
-                "To see the messages before its end: ftq replay {} --until violation",
-                out::quoted(file)
-            )
+            format!("To see the messages before its end: ftq replay {} --until violation", out::quoted(file))
         }));
         lines.join("\n") + "\n"
     }
@@ -108,20 +92,14 @@ impl Answer<'_> {
         let mut lines = Vec::from_iter(events.iter().map(|event| format!("  {event}")));
         if let Some(difference) = first_difference(&found.scenario) {
             let position = events.partition_point(|event| event.at < difference.at);
-            lines.insert(
-                position,
-                format!("> {}  {}", difference.at, difference.text(self.edits)),
-            );
+            lines.insert(position, format!("> {}  {}", difference.at, difference.text(self.edits)));
         }
         if left_out > 0 {
             let position = if is_stall { lines.len() } else { 0 };
             lines.insert(position, format!("  ({} more)", counted(left_out as u64, "event")));
         }
         if is_stall {
-            lines.push(format!(
-                "  {}  The majority has committed no new entry.",
-                found.violation.at
-            ));
+            lines.push(format!("  {}  The majority has committed no new entry.", found.violation.at));
         }
         lines
     }
@@ -133,17 +111,15 @@ impl Answer<'_> {
             Verdict::Stuck(stall, _) => ("stuck", Some(&stall.condition)),
             Verdict::NothingFound(_) => ("nothing found", None),
         };
-        let difference = found
-            .and_then(|found| first_difference(&found.scenario))
-            .map(|difference| {
-                json!({
-                    "at": difference.at.0 as f64 / 1e6,
-                    "node": difference.node.0,
-                    "line": difference.line.name(),
-                    "arguments": difference.arguments,
-                    "text": difference.text(self.edits),
-                })
-            });
+        let difference = found.and_then(|found| first_difference(&found.scenario)).map(|difference| {
+            json!({
+                "at": difference.at.0 as f64 / 1e6,
+                "node": difference.node.0,
+                "line": difference.line.name(),
+                "arguments": difference.arguments,
+                "text": difference.text(self.edits),
+            })
+        });
         let way = found.map(|found| match found.way {
             Way::States => "states",
             Way::Situations => "situations",
@@ -167,42 +143,19 @@ impl Answer<'_> {
 fn bounds_to_text(searched: &Searched) -> Vec<String> {
     let search = |search: &SearchedStates| {
         let bounds = &search.bounds;
-        let limits = [
-            (bounds.terms, "new term"),
-            (bounds.commands, "command"),
-            (bounds.crashes, "restart"),
-        ];
-        let limits = limits
-            .iter()
-            .filter(|(count, _)| *count > 0)
-            .map(|(count, name)| counted(*count, name));
+        let limits = [(bounds.terms, "new term"), (bounds.commands, "command"), (bounds.crashes, "restart")];
+        let limits = limits.iter().filter(|(count, _)| *count > 0).map(|(count, name)| counted(*count, name));
         let in_flight = format!("{} in flight", counted(bounds.messages, "message"));
-        let reach = search
-            .steps
-            .map_or("all runs".to_owned(), |steps| format!("all runs of {steps} steps"));
+        let reach = search.steps.map_or("all runs".to_owned(), |steps| format!("all runs of {steps} steps"));
         let limits = Vec::from_iter(limits.chain([in_flight])).join(", ");
-        format!(
-            "  {reach} from {}: {limits} ({})",
-            search.from,
-            counted(search.states, "state")
-        )
+        format!("  {reach} from {}: {limits} ({})", search.from, counted(search.states, "state"))
     };
     let mut lines = vec!["\nNo harm was found in:".to_owned()];
     lines.extend(searched.states.iter().map(search));
-    lines.push(format!(
-        "  {} in which an opponent chooses leaders and messages",
-        counted(searched.plans, "run")
-    ));
-    lines.push(format!(
-        "  {} of {} s with random faults",
-        counted(searched.seeds, "run"),
-        searched.seconds
-    ));
+    lines.push(format!("  {} in which an opponent chooses leaders and messages", counted(searched.plans, "run")));
+    lines.push(format!("  {} of {} s with random faults", counted(searched.seeds, "run"), searched.seconds));
     lines.extend(searched.broken.map(|guarantee| {
-        format!(
-            "But a run breaks {}. The search has found no way from there to harm.",
-            guarantee.name()
-        )
+        format!("But a run breaks {}. The search has found no way from there to harm.", guarantee.name())
     }));
     lines
 }
@@ -213,10 +166,7 @@ fn costs_to_text(searched: &Searched) -> Vec<String> {
         let messages = format!("{} ({})", edited.messages_a_run(), raft.messages_a_run());
         format!("  {waits:>11}  {messages:>13}  {condition}")
     };
-    let head = format!(
-        "\nWhat it costs, with Raft's numbers in brackets:\n  {:>11}  {:>13}",
-        "ms a call", "messages"
-    );
+    let head = format!("\nWhat it costs, with Raft's numbers in brackets:\n  {:>11}  {:>13}", "ms a call", "messages");
     [head].into_iter().chain(searched.costs.iter().map(row)).collect()
 }
 

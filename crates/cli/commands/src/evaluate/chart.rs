@@ -48,12 +48,7 @@ pub(super) struct Axis {
 
 impl Axis {
     pub(super) fn from_zero(name: &'static str, most: f64) -> Axis {
-        Axis {
-            name,
-            range: 0.0..if most > 0.0 { most * 1.08 } else { 1.0 },
-            is_log: false,
-            categories: Vec::new(),
-        }
+        Axis { name, range: 0.0..if most > 0.0 { most * 1.08 } else { 1.0 }, is_log: false, categories: Vec::new() }
     }
 
     /// Returns a logarithmic axis for these numbers. Numbers up to 0 are ignored.
@@ -61,37 +56,23 @@ impl Axis {
         let numbers = numbers.filter(|number| *number > 0.0);
         let least = numbers.clone().fold(f64::MAX, f64::min).min(1e9);
         let most = numbers.fold(least, f64::max);
-        Axis {
-            name,
-            range: least / 1.2..most * 1.3,
-            is_log: true,
-            categories: Vec::new(),
-        }
+        Axis { name, range: least / 1.2..most * 1.3, is_log: true, categories: Vec::new() }
     }
 
     /// Returns the position of a number on the axis.
     fn position(&self, number: f64) -> f64 {
-        if self.is_log {
-            number.max(self.range.start).log10()
-        } else {
-            number
-        }
+        if self.is_log { number.max(self.range.start).log10() } else { number }
     }
 
     fn ticks(&self) -> Vec<f64> {
         const MOST: usize = 10;
         if !self.categories.is_empty() {
-            return (0..self.categories.len())
-                .map(|position| position as f64 + 0.5)
-                .collect();
+            return (0..self.categories.len()).map(|position| position as f64 + 0.5).collect();
         }
         if self.is_log {
             let powers = self.range.start.log10().floor() as i32..=self.range.end.log10().ceil() as i32;
             let numbers = powers.flat_map(|power| [1.0, 2.0, 5.0].map(|digit| digit * 10_f64.powi(power)));
-            return numbers
-                .filter(|number| self.range.contains(number))
-                .map(f64::log10)
-                .collect();
+            return numbers.filter(|number| self.range.contains(number)).map(f64::log10).collect();
         }
         RangedCoordf64::from(self.range.clone()).key_points(BoldPoints(MOST))
     }
@@ -156,11 +137,8 @@ pub(super) enum Dot {
 
 impl Dot {
     /// Each kind with its words in the legend.
-    const LEGEND: [(Dot, &str); 3] = [
-        (Dot::KeptUp, "kept up"),
-        (Dot::Highest, "highest throughput"),
-        (Dot::FellBehind, "fell behind"),
-    ];
+    const LEGEND: [(Dot, &str); 3] =
+        [(Dot::KeptUp, "kept up"), (Dot::Highest, "highest throughput"), (Dot::FellBehind, "fell behind")];
 
     /// Returns the circles of a dot, in the order in which they are drawn.
     fn circles<Point: Copy>(self, at: Point, colour: RGBColor) -> Vec<Circle<Point, i32>> {
@@ -262,9 +240,7 @@ impl Chart {
                 Mark::AtX(x, label) => ((self.x.position(x), top), (self.x.position(x), bottom), label, (6, 4)),
                 Mark::AtY(y, label) => ((left, self.y.position(y)), (right, self.y.position(y)), label, (8, -16)),
             };
-            chart
-                .draw_series([PathElement::new([from, to], BLACK.mix(0.6))])
-                .map_err(failed)?;
+            chart.draw_series([PathElement::new([from, to], BLACK.mix(0.6))]).map_err(failed)?;
             let text = EmptyElement::at(from) + Text::new(label, offset, ("sans-serif", 14));
             chart.draw_series([text]).map_err(failed)?;
         }
@@ -273,12 +249,8 @@ impl Chart {
                 Shape::Line(points) => points.iter().map(|point| self.position(*point)).collect(),
                 Shape::Dots(dots) => dots.iter().map(|(point, _)| self.position(*point)).collect(),
                 Shape::Bars(bars) => {
-                    let bars = bars
-                        .iter()
-                        .map(|(heights, x)| [(0.0, heights.start), (*x, heights.end)]);
-                    chart
-                        .draw_series(bars.map(|corners| Rectangle::new(corners, colour.filled())))
-                        .map_err(failed)?;
+                    let bars = bars.iter().map(|(heights, x)| [(0.0, heights.start), (*x, heights.end)]);
+                    chart.draw_series(bars.map(|corners| Rectangle::new(corners, colour.filled()))).map_err(failed)?;
                     continue;
                 }
             };
@@ -292,9 +264,7 @@ impl Chart {
         // No line hides a dot.
         for ((_, shape), (colour, _)) in self.shapes.iter().zip(LINES) {
             if let Shape::Dots(dots) = shape {
-                let circles = dots
-                    .iter()
-                    .flat_map(|(point, dot)| dot.circles(self.position(*point), colour));
+                let circles = dots.iter().flat_map(|(point, dot)| dot.circles(self.position(*point), colour));
                 chart.draw_series(circles).map_err(failed)?;
             }
         }
@@ -352,10 +322,7 @@ mod tests {
                 for (position, (x, y)) in places.iter().enumerate() {
                     let next = places.get(position + 1).filter(|(_, next_y)| next_y == y);
                     let end = f64::from(x + KEY_TEXT) + width * length as f64;
-                    assert!(
-                        end < f64::from(next.map_or(WIDTH as i32, |(x, _)| *x)),
-                        "{name}: {places:?}"
-                    );
+                    assert!(end < f64::from(next.map_or(WIDTH as i32, |(x, _)| *x)), "{name}: {places:?}");
                 }
             }
         }

@@ -38,9 +38,7 @@ impl Conditions {
             version: build.version,
             commit: build.commit,
             is_release: !cfg!(debug_assertions),
-            began_s: SystemTime::now()
-                .duration_since(UNIX_EPOCH)
-                .map_or(0, |since| since.as_secs()),
+            began_s: SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs()),
             processor: machine.processor.unwrap_or_default(),
             processors: thread::available_parallelism().map_or(1, Into::into),
             memory_bytes: machine.memory_bytes.unwrap_or(0),
@@ -76,10 +74,6 @@ fn command() -> String {
     let args = env::args_os().skip(1).map(|arg| os::quote(&arg.to_string_lossy()));
     let quoted = args.collect::<Vec<_>>().join(" ");
     let program = env::args_os().next().unwrap_or_default();
-    let name = Path::new(&program)
-        .file_name()
-        .unwrap_or_default()
-        .to_string_lossy()
-        .into_owned();
+    let name = Path::new(&program).file_name().unwrap_or_default().to_string_lossy().into_owned();
     format!("{name} {quoted}")
 }

@@ -36,10 +36,7 @@ impl Containers {
         let owner = os::owner(&fs::metadata(&folder).map_err(failed)?);
         let (user, group) = owner.ok_or_else(|| format!("`--against compose` {}", os::NEEDS_UNIX))?;
         let addresses = config::spare_addresses(cluster.nodes.into()).map_err(|error| error.to_string())?;
-        let named = addresses
-            .iter()
-            .zip(1..)
-            .map(|((_, port), id)| (format!("node-{id}"), *port));
+        let named = addresses.iter().zip(1..).map(|((_, port), id)| (format!("node-{id}"), *port));
         let file = folder.join("cluster.toml");
         servers::create_config(&file, &named.collect::<Vec<_>>(), cluster.storage)?;
         let project = format!("ftqueue-evaluate-{}", std::process::id());
@@ -64,21 +61,13 @@ impl Containers {
         for node in &mut config.nodes {
             "127.0.0.1".clone_into(&mut node.host);
         }
-        Ok(Containers {
-            project,
-            config: Arc::new(config),
-            file: compose,
-            processes: RefCell::default(),
-        })
+        Ok(Containers { project, config: Arc::new(config), file: compose, processes: RefCell::default() })
     }
 
     /// Runs a command of Docker Compose for this project.
     fn compose(&self, args: &[&str]) -> Result<String, String> {
         let mut command = compose();
-        command
-            .args(["--project-name", &self.project, "--file"])
-            .arg(&self.file)
-            .args(args);
+        command.args(["--project-name", &self.project, "--file"]).arg(&self.file).args(args);
         output_of(command, "compose")
     }
 
@@ -99,10 +88,7 @@ fn compose() -> Command {
 
 /// Runs a command. Returns its standard output, or the last line of its standard error.
 fn output_of(mut command: Command, program: &str) -> Result<String, String> {
-    let output = command
-        .stdin(Stdio::null())
-        .output()
-        .map_err(|error| format!("{program}: {error}"))?;
+    let output = command.stdin(Stdio::null()).output().map_err(|error| format!("{program}: {error}"))?;
     if output.status.success() {
         return Ok(String::from_utf8_lossy_owned(output.stdout));
     }
@@ -119,11 +105,7 @@ pub(super) fn check_image(image: &str) -> Result<(), String> {
     docker.args(["image", "inspect", image]);
     output_of(docker, "docker").map(drop).map_err(|why| {
         let is_missing = why.contains("No such image");
-        let help = if is_missing {
-            ". Build it with `cargo xtask image`"
-        } else {
-            ""
-        };
+        let help = if is_missing { ". Build it with `cargo xtask image`" } else { "" };
         format!("{why}{help}")
     })
 }
@@ -151,12 +133,7 @@ impl Nodes for Containers {
         }
         let mut docker = Command::new("docker");
         docker.args(["inspect", "--format", "{{.State.Pid}}", &self.container(id)]);
-        let process = output_of(docker, "docker")
-            .ok()?
-            .trim()
-            .parse()
-            .ok()
-            .filter(|process| *process != 0)?;
+        let process = output_of(docker, "docker").ok()?.trim().parse().ok().filter(|process| *process != 0)?;
         self.processes.borrow_mut().insert(id, process);
         Some(process)
     }
@@ -171,10 +148,7 @@ impl Nodes for Containers {
 impl Drop for Containers {
     fn drop(&mut self) {
         if let Err(why) = self.compose(&["down", "--timeout", "1"]) {
-            crate::out::warn(&format!(
-                "some containers of the project {} may still run: {why}",
-                self.project
-            ));
+            crate::out::warn(&format!("some containers of the project {} may still run: {why}", self.project));
         }
     }
 }

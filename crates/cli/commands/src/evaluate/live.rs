@@ -71,10 +71,8 @@ pub(super) fn measure(
     turn.first_leader = nodes.starts_fast().then_some(first_leader);
     let events = Events::default();
     let received = Arc::clone(&events);
-    let client = ClusterClient::open(
-        &config,
-        Box::new(move |event| lock(&received).push((Instant::now(), event.clone()))),
-    )?;
+    let client =
+        ClusterClient::open(&config, Box::new(move |event| lock(&received).push((Instant::now(), event.clone()))))?;
     let queues = create_queues(&client, scenario.queues(lasts))?;
     open_sessions(&client);
     let mut before = Counts::default();
@@ -86,13 +84,7 @@ pub(super) fn measure(
     let (results, received) = mpsc::channel();
     let started_load = Instant::now();
     let stops = AtomicBool::new(false);
-    let load = Load {
-        clients: &[LoadClient::new(client)],
-        scenario,
-        lasts,
-        queues: &queues,
-        started: started_load,
-    };
+    let load = Load { clients: &[LoadClient::new(client)], scenario, lasts, queues: &queues, started: started_load };
     let mut supervise = || {
         let mut killed = None;
         while started_load.elapsed() < lasts && !signals.received() {
@@ -112,9 +104,7 @@ pub(super) fn measure(
         stops.store(supervised.is_err() || signals.received(), Ordering::Relaxed);
         supervised
     })?;
-    turn.stolen = ticks
-        .zip(os::processor_ticks())
-        .map(|(before, after)| after.stolen_since(before));
+    turn.stolen = ticks.zip(os::processor_ticks()).map(|(before, after)| after.stolen_since(before));
     if signals.received() {
         return Ok(None);
     }
@@ -132,9 +122,7 @@ pub(super) fn measure(
     turn.counts = after.since(&before);
     if let Some((at, _)) = killed {
         let events = lock(&events);
-        let mut leaders = events
-            .iter()
-            .filter(|(_, event)| matches!(event, ClusterEvent::NewLeader(..)));
+        let mut leaders = events.iter().filter(|(_, event)| matches!(event, ClusterEvent::NewLeader(..)));
         let next = leaders.find(|(when, _)| *when > at);
         turn.next_leader = next.map(|(when, _)| when.duration_since(at));
         let after = successes.filter(|push| started_load + push.due >= at);
@@ -160,10 +148,8 @@ fn disconnected_at(events: &Events, id: NodeId) -> Instant {
     let since = Instant::now();
     while since.elapsed() < Duration::from_secs(1) {
         let events = lock(events);
-        let disconnected = events
-            .iter()
-            .rev()
-            .find(|(_, event)| matches!(event, ClusterEvent::Disconnected(node, _) if *node == id));
+        let disconnected =
+            events.iter().rev().find(|(_, event)| matches!(event, ClusterEvent::Disconnected(node, _) if *node == id));
         if let Some((at, _)) = disconnected {
             return *at;
         }
@@ -180,11 +166,7 @@ fn first_leader(
     started: Instant,
 ) -> Result<Duration, String> {
     while started.elapsed() < START_MAX {
-        if config
-            .members()
-            .into_iter()
-            .any(|id| count(id).is_some_and(|(_, is_leader)| is_leader))
-        {
+        if config.members().into_iter().any(|id| count(id).is_some_and(|(_, is_leader)| is_leader)) {
             return Ok(started.elapsed());
         }
         thread::sleep(POLL_INTERVAL);
@@ -207,10 +189,7 @@ fn all_counts(nodes: &dyn Nodes, id: NodeId, count: &dyn Fn(NodeId) -> Option<(C
 /// Reads the metrics of a node. Returns its counters, and whether it is the leader.
 fn counts_of(agent: &Agent, config: &ClusterConfig, id: NodeId) -> Option<(Counts, bool)> {
     let node = config.member(id).ok()?;
-    let mut answer = agent
-        .get(format!("http://{}:{}/metrics", node.host, node.port))
-        .call()
-        .ok()?;
+    let mut answer = agent.get(format!("http://{}:{}/metrics", node.host, node.port)).call().ok()?;
     Some(parse_metrics(&answer.body_mut().read_to_string().ok()?))
 }
 
@@ -248,9 +227,6 @@ mod tests {
              ftqueue_messages_lost_total 3\nftqueue_messages_dropped_total 1\nftqueue_bytes_sent_total 900\n# EOF\n",
         );
         assert!(is_leader);
-        assert_eq!(
-            (counts.messages["heartbeat"], counts.lost, counts.wire_bytes),
-            (12, 4, 900)
-        );
+        assert_eq!((counts.messages["heartbeat"], counts.lost, counts.wire_bytes), (12, 4, 900));
     }
 }

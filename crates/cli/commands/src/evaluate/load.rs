@@ -29,10 +29,7 @@ pub(super) fn create_queues(client: &ClusterClient, queues: usize) -> Result<Vec
         let create = Operation::Write(Write::CreateQueue { label: Label(label) });
         match client.submit(create, START_MAX).result {
             Ok(Answer::Qid(qid)) => Ok(qid),
-            Err(why) => Err(format!(
-                "the nodes have created no queue within {} s: {why}",
-                START_MAX.as_secs()
-            )),
+            Err(why) => Err(format!("the nodes have created no queue within {} s: {why}", START_MAX.as_secs())),
             Ok(other) => Err(format!("no queue can be created: the answer is {other:?}")),
         }
     });
@@ -70,10 +67,7 @@ pub(super) struct LoadClient {
 
 impl LoadClient {
     pub(super) fn new(client: ClusterClient) -> LoadClient {
-        LoadClient {
-            client,
-            in_progress: Arc::default(),
-        }
+        LoadClient { client, in_progress: Arc::default() }
     }
 }
 
@@ -90,11 +84,7 @@ pub(super) struct Load<'a> {
 impl Load<'_> {
     /// Sends all pushes, unless `must_stop`. Each result goes to `results` as soon as it is known, and the channel closes after the last.
     pub(super) fn run(&self, results: Sender<PushResult>, must_stop: impl Fn() -> bool) {
-        let shortest_pause = if self.scenario.pushes_per_s > RATE_MAX {
-            PAUSE_AT_HIGH_RATES
-        } else {
-            Duration::ZERO
-        };
+        let shortest_pause = if self.scenario.pushes_per_s > RATE_MAX { PAUSE_AT_HIGH_RATES } else { Duration::ZERO };
         for push in 0..self.scenario.pushes(self.lasts) {
             let due = self.scenario.due(push);
             if let Some(pause) = due.checked_sub(self.started.elapsed()) {
@@ -113,12 +103,8 @@ impl Load<'_> {
             client.start(operation, None, ANSWER_MAX, move |done| {
                 in_progress.fetch_sub(1, Ordering::Relaxed);
                 // A receiver that has given up needs no result.
-                let _ = results.send(PushResult {
-                    due,
-                    sent,
-                    ended: started.elapsed(),
-                    is_success: done.result.is_ok(),
-                });
+                let _ =
+                    results.send(PushResult { due, sent, ended: started.elapsed(), is_success: done.result.is_ok() });
             });
         }
     }

@@ -151,12 +151,8 @@ impl Counts {
             messages: messages.filter(|(_, count)| *count > 0).collect(),
             lost: self.lost.saturating_sub(before.lost),
             wire_bytes: self.wire_bytes.saturating_sub(before.wire_bytes),
-            disk_bytes: self
-                .disk_bytes
-                .map(|bytes| bytes.saturating_sub(before.disk_bytes.unwrap_or(0))),
-            processor: self
-                .processor
-                .map(|time| time.saturating_sub(before.processor.unwrap_or_default())),
+            disk_bytes: self.disk_bytes.map(|bytes| bytes.saturating_sub(before.disk_bytes.unwrap_or(0))),
+            processor: self.processor.map(|time| time.saturating_sub(before.processor.unwrap_or_default())),
             memory_bytes: self.memory_bytes,
         }
     }
@@ -218,36 +214,18 @@ const fn figure(
 /// All figures, in the order of the report.
 pub(super) const FIGURES: [Figure; 17] = [
     figure("p50_ms", "Median latency", "ms", |turn| turn.percentile_ms(50.0)),
-    figure("p99_ms", "99th percentile of the latency", "ms", |turn| {
-        turn.percentile_ms(99.0)
-    }),
-    figure("p99_9_ms", "99.9th percentile of the latency", "ms", |turn| {
-        turn.percentile_ms(99.9)
-    }),
-    figure("answers_per_s", "Answers", "a second", |turn| {
-        Some(turn.answers_per_s())
-    }),
-    figure("unanswered", "Pushes without an answer, or with an error", "", |turn| {
-        Some(turn.unanswered as f64)
-    }),
-    figure("first_leader_ms", "From the start to the first leader", "ms", |turn| {
-        ms(turn.first_leader)
-    }),
-    figure("next_leader_ms", "From the crash to the next leader", "ms", |turn| {
-        ms(turn.next_leader)
-    }),
-    figure("next_answer_ms", "From the crash to the next answer", "ms", |turn| {
-        ms(turn.next_answer)
-    }),
+    figure("p99_ms", "99th percentile of the latency", "ms", |turn| turn.percentile_ms(99.0)),
+    figure("p99_9_ms", "99.9th percentile of the latency", "ms", |turn| turn.percentile_ms(99.9)),
+    figure("answers_per_s", "Answers", "a second", |turn| Some(turn.answers_per_s())),
+    figure("unanswered", "Pushes without an answer, or with an error", "", |turn| Some(turn.unanswered as f64)),
+    figure("first_leader_ms", "From the start to the first leader", "ms", |turn| ms(turn.first_leader)),
+    figure("next_leader_ms", "From the crash to the next leader", "ms", |turn| ms(turn.next_leader)),
+    figure("next_answer_ms", "From the crash to the next answer", "ms", |turn| ms(turn.next_answer)),
     figure("rpcs_per_s", "RPCs between nodes", "a second", |turn| {
         Some(turn.counts.calls() as f64 / turn.lasted.as_secs_f64())
     }),
-    figure("rpcs_per_push", "RPCs for each push", "", |turn| {
-        Some(turn.counts.calls() as f64 / turn.pushes())
-    }),
-    figure("messages_lost", "Lost messages between nodes", "", |turn| {
-        Some(turn.counts.lost as f64)
-    }),
+    figure("rpcs_per_push", "RPCs for each push", "", |turn| Some(turn.counts.calls() as f64 / turn.pushes())),
+    figure("messages_lost", "Lost messages between nodes", "", |turn| Some(turn.counts.lost as f64)),
     figure("wire_kb_per_push", "Sent between nodes for each push", "kB", |turn| {
         Some(turn.counts.wire_bytes as f64 / 1e3 / turn.pushes())
     }),
@@ -257,11 +235,7 @@ pub(super) const FIGURES: [Figure; 17] = [
     figure("cpu_ms_per_push", "Processor time for each push", "ms", |turn| {
         Some(turn.counts.processor?.as_secs_f64() * 1e3 / turn.pushes())
     }),
-    figure("memory_mb", "Peak memory of the largest node", "MB", |turn| {
-        Some(turn.counts.memory_bytes? as f64 / 1e6)
-    }),
+    figure("memory_mb", "Peak memory of the largest node", "MB", |turn| Some(turn.counts.memory_bytes? as f64 / 1e6)),
     figure("flush_ms", "One flush of the idle disk", "ms", |turn| ms(turn.flush)),
-    figure("stolen_percent", "Processor time lost to other machines", "%", |turn| {
-        turn.stolen
-    }),
+    figure("stolen_percent", "Processor time lost to other machines", "%", |turn| turn.stolen),
 ];

@@ -44,13 +44,7 @@ impl PdfPage {
         self.write(label, MARGIN, LABEL_WIDTH - GAP, TEXT_SIZE, weight);
         let width = (TEXT_WIDTH - LABEL_WIDTH) / cells.len() as f64;
         for (position, cell) in cells.iter().enumerate() {
-            self.write(
-                cell,
-                MARGIN + LABEL_WIDTH + width * position as f64,
-                width - GAP,
-                TEXT_SIZE,
-                weight,
-            );
+            self.write(cell, MARGIN + LABEL_WIDTH + width * position as f64, width - GAP, TEXT_SIZE, weight);
         }
     }
 
@@ -60,8 +54,7 @@ impl PdfPage {
         const BOLD_WIDTH: f64 = 1.15;
         let width = text::width(words, size) * if weight == BOLD { BOLD_WIDTH } else { 1.0 };
         let size = if width > room { size * room / width } else { size };
-        self.texts
-            .push(html! { text x=(x) y=(self.y) font-size=(size) font-weight=(weight) { (words) } });
+        self.texts.push(html! { text x=(x) y=(self.y) font-size=(size) font-weight=(weight) { (words) } });
     }
 
     pub(super) fn svg(self) -> String {

@@ -20,16 +20,8 @@ pub(super) struct Plot {
 pub(super) fn of_scenarios(series: &[Series]) -> Result<Vec<Plot>, String> {
     Ok(vec![
         plot("latency", "Share of the answers within each latency", &latency(series))?,
-        plot(
-            "throughput",
-            "Answers over time, as the mean of the turns",
-            &throughput(series),
-        )?,
-        plot(
-            "slowest",
-            "Slowest answer over time, as the median of the turns",
-            &slowest(series),
-        )?,
+        plot("throughput", "Answers over time, as the mean of the turns", &throughput(series))?,
+        plot("slowest", "Slowest answer over time, as the median of the turns", &slowest(series))?,
         plot("messages", "Messages between nodes", &messages(series))?,
     ])
 }
@@ -48,18 +40,12 @@ pub(super) fn of_ramps(ramps: &[Ramp]) -> Result<Vec<Plot>, String> {
             "Highest throughput: the rate at which the latency breaks",
             &latency_by_rate(ramps),
         )?,
-        plot(
-            "answers-by-rate",
-            "Highest throughput: answers as the rate rises",
-            &answers_by_rate(ramps),
-        )?,
+        plot("answers-by-rate", "Highest throughput: answers as the rate rises", &answers_by_rate(ramps))?,
     ])
 }
 
 fn plot(name: &'static str, title: &str, chart: &Chart) -> Result<Plot, String> {
-    let svg = chart
-        .draw(title)
-        .map_err(|why| format!("the plot {name} cannot be drawn: {why}"))?;
+    let svg = chart.draw(title).map_err(|why| format!("the plot {name} cannot be drawn: {why}"))?;
     Ok(Plot { name, svg })
 }
 
@@ -119,10 +105,7 @@ fn latency(series: &[Series]) -> Chart {
     };
     let shapes: Vec<_> = series.iter().filter_map(of).collect();
     let all = series.iter().filter_map(Series::latencies);
-    let bounds: Vec<f64> = all
-        .flat_map(|all| [all.min(), all.max()])
-        .map(|us| us as f64 / 1e3)
-        .collect();
+    let bounds: Vec<f64> = all.flat_map(|all| [all.min(), all.max()]).map(|us| us as f64 / 1e3).collect();
     Chart {
         x: Axis::log("latency, in milliseconds from when a push was due", bounds.into_iter()),
         y: Axis::from_zero("% of the answers", 100.0),
@@ -133,10 +116,7 @@ fn latency(series: &[Series]) -> Chart {
 
 fn time(series: &[Series]) -> Axis {
     let most = series.iter().map(Series::seconds).fold(0.0, f64::max);
-    Axis {
-        range: 0.0..most,
-        ..Axis::from_zero("seconds since the first push", most)
-    }
+    Axis { range: 0.0..most, ..Axis::from_zero("seconds since the first push", most) }
 }
 
 /// Returns the time at which the leader was killed, if that happened in any scenario.
@@ -199,10 +179,8 @@ fn messages(series: &[Series]) -> Chart {
         });
         (series.scenario.name.clone(), Shape::Bars(bars.collect()))
     });
-    let most = series
-        .iter()
-        .flat_map(|series| kinds.iter().map(|kind| series.messages_per_s(kind)))
-        .fold(0.0, f64::max);
+    let most =
+        series.iter().flat_map(|series| kinds.iter().map(|kind| series.messages_per_s(kind))).fold(0.0, f64::max);
     Chart {
         x: Axis::from_zero("messages a second, of all nodes together", most),
         y: Axis {

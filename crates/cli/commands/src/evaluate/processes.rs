@@ -31,11 +31,7 @@ impl Processes {
             supervisor = supervisor.with_recorder(recorder);
             run = Some(started);
         }
-        Ok(Processes {
-            config,
-            supervisor,
-            run,
-        })
+        Ok(Processes { config, supervisor, run })
     }
 
     /// Stops the nodes, and waits until their run is written.

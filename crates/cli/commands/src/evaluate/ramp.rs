@@ -187,10 +187,7 @@ mod tests {
 
     fn ramp(mut measure: impl FnMut(u32) -> Step) -> Ramp {
         Ramp {
-            cluster: Cluster {
-                nodes: 3,
-                storage: StorageKind::Log,
-            },
+            cluster: Cluster { nodes: 3, storage: StorageKind::Log },
             step_seconds: 1.0,
             steps: search(RATE_MAX, |rate| Ok(Some(measure(rate)))).unwrap().unwrap(),
         }
@@ -226,10 +223,7 @@ mod tests {
 
     #[test]
     fn fast_answers_do_not_hide_missing_ones() {
-        let found = ramp(|rate| Step {
-            unanswered: u64::from(rate > 1_000),
-            ..step_of(u32::MAX, rate)
-        });
+        let found = ramp(|rate| Step { unanswered: u64::from(rate > 1_000), ..step_of(u32::MAX, rate) });
         assert_eq!(found.highest().unwrap().pushes_per_s, 1_000);
     }
 
@@ -242,20 +236,10 @@ mod tests {
     #[test]
     fn the_cluster_is_called_the_limit_only_if_nothing_else_was() {
         let used = |available, load_generator, all_nodes, busiest_node| {
-            Some(ProcessorUse {
-                available,
-                load_generator,
-                all_nodes,
-                busiest_node,
-                other_programs: 0.0,
-            })
+            Some(ProcessorUse { available, load_generator, all_nodes, busiest_node, other_programs: 0.0 })
         };
-        let disturbed = |available| {
-            used(available, 0.2, 0.6, 0.3).map(|used| ProcessorUse {
-                other_programs: 1.1,
-                ..used
-            })
-        };
+        let disturbed =
+            |available| used(available, 0.2, 0.6, 0.3).map(|used| ProcessorUse { other_programs: 1.1, ..used });
         for (sent_late_ms, processors, limit) in [
             (1.0, disturbed(2), Limit::OtherPrograms),
             (1.0, disturbed(4), Limit::Cluster),
@@ -267,11 +251,7 @@ mod tests {
             (200.0, None, Limit::LoadGenerator),
             (1.0, None, Limit::Unknown),
         ] {
-            let found = ramp(|rate| Step {
-                sent_late_ms,
-                processors,
-                ..step_of(3_000, rate)
-            });
+            let found = ramp(|rate| Step { sent_late_ms, processors, ..step_of(3_000, rate) });
             assert_eq!(found.limit(), limit, "{sent_late_ms} {processors:?}");
         }
     }

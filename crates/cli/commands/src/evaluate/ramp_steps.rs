@@ -52,9 +52,7 @@ impl RampCluster {
         nodes.start()?;
         let config = nodes.config();
         let clients = iter::repeat_with(|| ClusterClient::open(&config, Box::new(|_| {})));
-        let clients: Vec<ClusterClient> = clients
-            .take(PENDING_REQUESTS_MAX / CLIENTS_MAX)
-            .collect::<Result<_, _>>()?;
+        let clients: Vec<ClusterClient> = clients.take(PENDING_REQUESTS_MAX / CLIENTS_MAX).collect::<Result<_, _>>()?;
         let queues = load::create_queues(&clients[0], ITEMS_MAX / QUEUE_ITEMS_MAX)?;
         load::open_sessions(&clients[0]);
         Ok(RampCluster {
@@ -81,13 +79,8 @@ impl RampCluster {
         let scenario = Scenario::of(self.cluster, rate);
         let before = self.processor_times();
         let started = Instant::now();
-        let load = Load {
-            clients: &self.clients,
-            scenario: &scenario,
-            lasts: self.lasts,
-            queues: &self.queues,
-            started,
-        };
+        let load =
+            Load { clients: &self.clients, scenario: &scenario, lasts: self.lasts, queues: &self.queues, started };
         let (results, received) = mpsc::channel();
         let must_stop = || signals.received() || started.elapsed() > self.lasts + TAIL;
         load.run(results, must_stop);
@@ -164,9 +157,7 @@ fn step_of(scenario: &Scenario, lasts: Duration, pushes: &[PushResult]) -> Step 
         p50_ms: measured.percentile_ms(50.0),
         p99_ms: measured.percentile_ms(99.0),
         unanswered: scenario.pushes(lasts) as u64 - measured.latencies.len(),
-        sent_late_ms: late
-            .get(late.len() * 99 / 100)
-            .map_or(0.0, |late| late.as_secs_f64() * 1e3),
+        sent_late_ms: late.get(late.len() * 99 / 100).map_or(0.0, |late| late.as_secs_f64() * 1e3),
         processors: None,
     }
 }
@@ -177,19 +168,13 @@ mod tests {
 
     use super::*;
 
-    const CLUSTER: Cluster = Cluster {
-        nodes: 3,
-        storage: StorageKind::Log,
-    };
+    const CLUSTER: Cluster = Cluster { nodes: 3, storage: StorageKind::Log };
 
     #[test]
     fn the_fastest_step_of_any_length_fits_into_the_queues() {
         for seconds in 1..=600 {
             let step = step_length(Duration::from_secs(seconds));
-            assert!(
-                Scenario::of(CLUSTER, rate_max(step)).pushes(step) <= ITEMS_MAX,
-                "{seconds}"
-            );
+            assert!(Scenario::of(CLUSTER, rate_max(step)).pushes(step) <= ITEMS_MAX, "{seconds}");
         }
     }
 

@@ -46,16 +46,10 @@ impl Ramp {
             return "The cluster kept up with every rate. The items of a faster step would not fit into the queues."
                 .to_owned();
         };
-        let mut text = format!(
-            "The cluster fell behind at {} pushes a second: ",
-            shown(failed.pushes_per_s.into())
-        );
+        let mut text = format!("The cluster fell behind at {} pushes a second: ", shown(failed.pushes_per_s.into()));
         text += &match failed.p99_ms {
             Some(ms) if failed.unanswered == 0 => format!("the 99th percentile of the latency was {} ms. ", shown(ms)),
-            _ => format!(
-                "{} of them got no answer, or an error. ",
-                shown(failed.unanswered as f64)
-            ),
+            _ => format!("{} of them got no answer, or an error. ", shown(failed.unanswered as f64)),
         };
         if let Some(used) = failed.processors {
             let share = |busy: f64| (busy / used.available as f64 * 100.0).round();
@@ -95,31 +89,17 @@ mod tests {
             sent_late_ms,
             ..Step::default()
         };
-        let ramp = |steps| Ramp {
-            cluster: Cluster {
-                nodes: 3,
-                storage: StorageKind::Memory,
-            },
-            step_seconds: 1.0,
-            steps,
-        };
+        let ramp =
+            |steps| Ramp { cluster: Cluster { nodes: 3, storage: StorageKind::Memory }, step_seconds: 1.0, steps };
         let good = step(16_000, 9.0, 0.0);
         for (steps, summary, details) in [
-            (
-                vec![good.clone()],
-                "at least 16,000 answers a second, the highest rate",
-                "would not fit",
-            ),
+            (vec![good.clone()], "at least 16,000 answers a second, the highest rate", "would not fit"),
             (
                 vec![good, step(17_000, 300.0, 200.0)],
                 "at least 16,000 answers a second, limited by the load generator",
                 "the cluster itself may reach more",
             ),
-            (
-                vec![step(250, 300.0, 0.0)],
-                "too slow even at the lowest rate",
-                "at 250 pushes a second",
-            ),
+            (vec![step(250, 300.0, 0.0)], "too slow even at the lowest rate", "at 250 pushes a second"),
         ] {
             let ramp = ramp(steps);
             assert!(ramp.summary().contains(summary), "{}", ramp.summary());

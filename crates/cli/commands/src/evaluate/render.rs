@@ -39,28 +39,18 @@ impl Renderer {
         fonts.load_font_data(dejavu::sans::regular().to_vec());
         fonts.load_font_data(dejavu::sans::bold().to_vec());
         fonts.set_sans_serif_family("DejaVu Sans");
-        let mut options = Options {
-            fontdb: Arc::new(fonts),
-            ..Options::default()
-        };
+        let mut options = Options { fontdb: Arc::new(fonts), ..Options::default() };
         let mut missing = missing_characters(texts, &options)?;
         if !missing.is_empty() {
             let mut fallback = Database::new();
             load_fallback(&mut fallback);
             // This font of macOS has a box for every character.
-            let usable = fallback
-                .faces()
-                .filter(|face| !face.post_script_name.contains("LastResort"));
+            let usable = fallback.faces().filter(|face| !face.post_script_name.contains("LastResort"));
             let mut faces: Vec<&FaceInfo> = usable.collect();
             // The first font that has a character wins, so those that look like the program's come first.
             faces.sort_by_key(|face| {
                 let weight = face.weight.0.abs_diff(Weight::NORMAL.0);
-                (
-                    face.style != Style::Normal,
-                    weight,
-                    face.monospaced,
-                    !face.post_script_name.contains("Sans"),
-                )
+                (face.style != Style::Normal, weight, face.monospaced, !face.post_script_name.contains("Sans"))
             });
             for face in faces {
                 options.fontdb_mut().push_face_info(face.clone());
@@ -102,9 +92,7 @@ impl Renderer {
             surface.finish();
             page.finish();
         }
-        document
-            .finish()
-            .map_err(|error| format!("the PDF cannot be written: {error:?}"))
+        document.finish().map_err(|error| format!("the PDF cannot be written: {error:?}"))
     }
 
     /// Returns a PNG.
@@ -117,9 +105,7 @@ impl Renderer {
         let size = tree.size();
         let mut image = Pixmap::new(pixels(size.width()), pixels(size.height())).ok_or("an SVG has no size")?;
         resvg::render(&tree, Transform::from_scale(SCALE, SCALE), &mut image.as_mut());
-        image
-            .encode_png()
-            .map_err(|error| format!("the PNG cannot be written: {error}"))
+        image.encode_png().map_err(|error| format!("the PNG cannot be written: {error}"))
     }
 }
 
@@ -137,11 +123,7 @@ fn missing_characters(texts: &[&str], options: &Options<'_>) -> Result<BTreeSet<
         for node in tree.root().children() {
             if let Node::Text(text) = node {
                 let glyphs = text.layouted().iter().flat_map(|span| &span.positioned_glyphs);
-                missing.extend(
-                    glyphs
-                        .filter(|glyph| glyph.id.0 == EMPTY_BOX)
-                        .flat_map(|glyph| glyph.text.chars()),
-                );
+                missing.extend(glyphs.filter(|glyph| glyph.id.0 == EMPTY_BOX).flat_map(|glyph| glyph.text.chars()));
             }
         }
     }

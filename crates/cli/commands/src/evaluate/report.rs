@@ -140,11 +140,7 @@ impl Evaluation {
     /// Returns the number and the length of the turns as text.
     fn length(&self) -> String {
         let turns = counted(self.turns, "turn");
-        let early = if self.is_interrupted {
-            " (the evaluation was ended early)"
-        } else {
-            ""
-        };
+        let early = if self.is_interrupted { " (the evaluation was ended early)" } else { "" };
         format!("{turns} of {} s{early}", shown(self.seconds))
     }
 
@@ -168,15 +164,10 @@ impl Evaluation {
             };
             summary += "\n";
             summary += &row(results.environment, &|series| series.scenario.name.clone());
-            for figure in results
-                .figures()
-                .filter(|figure| FIGURES[..SHOWN].iter().any(|main| main.key == figure.key))
+            for figure in results.figures().filter(|figure| FIGURES[..SHOWN].iter().any(|main| main.key == figure.key))
             {
-                let mean = |series: &Series| {
-                    series
-                        .estimate(figure)
-                        .map_or("–".to_owned(), |estimate| shown(estimate.mean))
-                };
+                let mean =
+                    |series: &Series| series.estimate(figure).map_or("–".to_owned(), |estimate| shown(estimate.mean));
                 summary += &row(&format!("  {}", figure.label()), &mean);
             }
             if !results.ramps.is_empty() {
@@ -241,9 +232,7 @@ impl Evaluation {
 impl Results {
     /// Returns the figures that this environment reports.
     fn figures(&self) -> impl Iterator<Item = &'static Figure> {
-        FIGURES
-            .iter()
-            .filter(|figure| self.series.iter().any(|series| series.estimate(figure).is_some()))
+        FIGURES.iter().filter(|figure| self.series.iter().any(|series| series.estimate(figure).is_some()))
     }
 
     fn section(&self) -> Html {

@@ -48,13 +48,8 @@ impl EvaluationRunner<'_> {
         turns: u16,
     ) -> Result<(Vec<Series>, Vec<String>), String> {
         let mut saved_runs = Vec::new();
-        let mut series: Vec<Series> = scenarios
-            .iter()
-            .map(|scenario| Series {
-                scenario: scenario.clone(),
-                turns: Vec::new(),
-            })
-            .collect();
+        let mut series: Vec<Series> =
+            scenarios.iter().map(|scenario| Series { scenario: scenario.clone(), turns: Vec::new() }).collect();
         for scenario in scenarios {
             self.show_step(against, &format!("Recording a sample run of “{}”", scenario.name));
             let name = format!("{RUNS}/{}-{}", against.key(), scenario.file_name());
@@ -69,17 +64,10 @@ impl EvaluationRunner<'_> {
         for turn in 1..=turns {
             let mut round = Vec::new();
             let positions = 0..scenarios.len();
-            let order: Vec<usize> = if turn % 2 == 1 {
-                positions.collect()
-            } else {
-                positions.rev().collect()
-            };
+            let order: Vec<usize> = if turn % 2 == 1 { positions.collect() } else { positions.rev().collect() };
             for position in order {
                 let scenario = &scenarios[position];
-                self.show_step(
-                    against,
-                    &format!("Measuring “{}”, turn {turn} of {turns}", scenario.name),
-                );
+                self.show_step(against, &format!("Measuring “{}”, turn {turn} of {turns}", scenario.name));
                 match self.turn(against, scenario, turn)? {
                     Some(measured) => round.push((position, measured)),
                     None => return Ok((series, saved_runs)),
@@ -131,11 +119,7 @@ impl EvaluationRunner<'_> {
             running = Some((nodes, folder));
             Ok(step)
         })?;
-        Ok(steps.map(|steps| Ramp {
-            cluster,
-            step_seconds: lasts.as_secs_f64(),
-            steps,
-        }))
+        Ok(steps.map(|steps| Ramp { cluster, step_seconds: lasts.as_secs_f64(), steps }))
     }
 
     fn show_step(&mut self, against: Against, step: &str) {
@@ -194,17 +178,12 @@ impl EvaluationRunner<'_> {
         }
         let config = ClusterConfig::read(&folder.path().join("cluster.toml")).map_err(|error| error.to_string())?;
         for id in config.members() {
-            copy(
-                &activity::activity_file(folder.path(), id),
-                &to.join(format!("node-{}.log", id.0)),
-            )?;
+            copy(&activity::activity_file(folder.path(), id), &to.join(format!("node-{}.log", id.0)))?;
         }
         Ok(())
     }
 }
 
 fn copy(from: &Path, to: &Path) -> Result<(), String> {
-    fs::copy(from, to)
-        .map(drop)
-        .map_err(|error| format!("{}: {error}", to.display()))
+    fs::copy(from, to).map(drop).map_err(|error| format!("{}: {error}", to.display()))
 }

@@ -107,35 +107,16 @@ impl Comparison {
             Comparison::Nodes | Comparison::Storage => scenarios.iter().map(Scenario::cluster).collect(),
             Comparison::Payloads | Comparison::Leader => Vec::new(),
         };
-        Plan {
-            scenarios,
-            highest_throughput,
-        }
+        Plan { scenarios, highest_throughput }
     }
 
     fn scenarios(self) -> Vec<Scenario> {
-        let cluster = Cluster {
-            nodes: nodes(),
-            storage: StorageKind::default(),
-        };
+        let cluster = Cluster { nodes: nodes(), storage: StorageKind::default() };
         let base = Scenario::of(cluster, 100);
-        let named = |name: &str| Scenario {
-            name: name.to_owned(),
-            ..base.clone()
-        };
-        let messages = |name, pushes_per_s| Scenario {
-            pushes_per_s,
-            ..named(name)
-        };
-        let payload = |name, items| Scenario {
-            items,
-            pushes_per_s: 50,
-            ..named(name)
-        };
-        let nodes = |nodes: u8| Scenario {
-            nodes,
-            ..named(&format!("{nodes} nodes"))
-        };
+        let named = |name: &str| Scenario { name: name.to_owned(), ..base.clone() };
+        let messages = |name, pushes_per_s| Scenario { pushes_per_s, ..named(name) };
+        let payload = |name, items| Scenario { items, pushes_per_s: 50, ..named(name) };
+        let nodes = |nodes: u8| Scenario { nodes, ..named(&format!("{nodes} nodes")) };
         let storage = |name, storage| Scenario { storage, ..named(name) };
         match self {
             Comparison::Messages => vec![messages("few messages", 20), messages("many messages", 400)],
@@ -147,10 +128,7 @@ impl Comparison {
                 storage("SQLite", StorageKind::Sqlite),
             ],
             Comparison::Leader => {
-                let dies = Scenario {
-                    leader_dies: true,
-                    ..named("leader lost")
-                };
+                let dies = Scenario { leader_dies: true, ..named("leader lost") };
                 vec![named("undisturbed"), dies]
             }
         }
@@ -197,15 +175,13 @@ impl Plan {
         let names: BTreeSet<String> = plan.scenarios.iter().map(Scenario::file_name).collect();
         if names.len() < count {
             return Err(
-                "the names of two scenarios are too similar, so their files would have the same name".to_owned(),
+                "the names of two scenarios are too similar, so their files would have the same name".to_owned()
             );
         }
         let clusters = &plan.highest_throughput;
         if clusters.len() > SCENARIOS_MAX {
             let count = clusters.len();
-            return Err(format!(
-                "it has {count} [[highest_throughput]]: use at most {SCENARIOS_MAX}"
-            ));
+            return Err(format!("it has {count} [[highest_throughput]]: use at most {SCENARIOS_MAX}"));
         }
         for (position, cluster) in clusters.iter().enumerate() {
             let nodes = cluster.nodes;
@@ -213,10 +189,7 @@ impl Plan {
                 return Err(format!("[[highest_throughput]]: 1 to {WORKERS_MAX} nodes, not {nodes}"));
             }
             if clusters[..position].contains(cluster) {
-                return Err(format!(
-                    "two [[highest_throughput]] have {}: remove one",
-                    cluster.name()
-                ));
+                return Err(format!("two [[highest_throughput]] have {}: remove one", cluster.name()));
             }
         }
         Ok(plan)
@@ -245,10 +218,7 @@ impl Scenario {
     }
 
     pub(super) fn cluster(&self) -> Cluster {
-        Cluster {
-            nodes: self.nodes,
-            storage: self.storage,
-        }
+        Cluster { nodes: self.nodes, storage: self.storage }
     }
 
     /// Checks whether the scenario is possible, with turns of this length.
@@ -258,15 +228,10 @@ impl Scenario {
     pub(super) fn check(&self, lasts: Duration) -> Result<(), String> {
         let name = &self.name;
         if name.trim().is_empty() || name.chars().count() > NAME_LENGTH_MAX {
-            return Err(format!(
-                "scenario {name:?}: a name has 1 to {NAME_LENGTH_MAX} characters"
-            ));
+            return Err(format!("scenario {name:?}: a name has 1 to {NAME_LENGTH_MAX} characters"));
         }
         if !(1..=WORKERS_MAX as u8).contains(&self.nodes) {
-            return Err(format!(
-                "scenario {name:?}: 1 to {WORKERS_MAX} nodes, not {}",
-                self.nodes
-            ));
+            return Err(format!("scenario {name:?}: 1 to {WORKERS_MAX} nodes, not {}", self.nodes));
         }
         if !(1..=ITEMS_AT_ONCE_MAX).contains(&usize::from(self.items)) {
             return Err(format!("scenario {name:?}: a push has 1 to {ITEMS_AT_ONCE_MAX} items"));
@@ -298,9 +263,7 @@ impl Scenario {
 
     /// Returns the number of queues that are needed for all items of a turn.
     pub(super) fn queues(&self, lasts: Duration) -> usize {
-        (self.pushes(lasts) * usize::from(self.items))
-            .div_ceil(QUEUE_ITEMS_MAX)
-            .max(1)
+        (self.pushes(lasts) * usize::from(self.items)).div_ceil(QUEUE_ITEMS_MAX).max(1)
     }
 
     /// Describes the scenario in a few words.
@@ -311,11 +274,7 @@ impl Scenario {
             self.pushes_per_s,
             if self.pushes_per_s == 1 { "push" } else { "pushes" },
             counted(self.items, "item"),
-            if self.leader_dies {
-                " each; the leader is killed after half of the time"
-            } else {
-                " each"
-            }
+            if self.leader_dies { " each; the leader is killed after half of the time" } else { " each" }
         )
     }
 
@@ -345,15 +304,9 @@ mod tests {
             }
         }
         let big = Comparison::Payloads.scenarios().remove(1);
-        assert_eq!(
-            (big.file_name().as_str(), big.queues(Duration::from_secs(10))),
-            ("1000-items", 5)
-        );
+        assert_eq!((big.file_name().as_str(), big.queues(Duration::from_secs(10))), ("1000-items", 5));
         let why = big.check(Duration::from_secs(60)).unwrap_err();
-        assert!(
-            why.contains("it pushes 3000000 items, but all queues together hold 1000000"),
-            "{why}"
-        );
+        assert!(why.contains("it pushes 3000000 items, but all queues together hold 1000000"), "{why}");
     }
 
     #[test]
@@ -368,33 +321,15 @@ mod tests {
         let two = format!("{one}[[scenario]]\nname = \"fast\"\npushes_per_s = 50\nstorage = \"memory\"\n");
         let read = read_text(&two).unwrap();
         assert_eq!(
-            (
-                read.scenarios[0].nodes,
-                read.scenarios[0].items,
-                read.scenarios[1].storage
-            ),
+            (read.scenarios[0].nodes, read.scenarios[0].items, read.scenarios[1].storage),
             (5, 1, StorageKind::Memory)
         );
         assert!(read_text(one).unwrap_err().contains("has 1 [[scenario]]: use 2 to 4"));
-        assert_eq!(
-            read_text(&read.to_toml().unwrap()).unwrap(),
-            read,
-            "the written file has the same scenarios"
-        );
-        assert!(
-            read_text(&two.replace("fast", "Slow"))
-                .unwrap_err()
-                .contains("too similar")
-        );
-        assert!(
-            read_text(&two.replace("nodes", "knots").replace("name", "names"))
-                .unwrap_err()
-                .contains("names")
-        );
+        assert_eq!(read_text(&read.to_toml().unwrap()).unwrap(), read, "the written file has the same scenarios");
+        assert!(read_text(&two.replace("fast", "Slow")).unwrap_err().contains("too similar"));
+        assert!(read_text(&two.replace("nodes", "knots").replace("name", "names")).unwrap_err().contains("names"));
         let clusters = |counts: &[u8]| {
-            let tables = counts
-                .iter()
-                .map(|nodes| format!("[[highest_throughput]]\nnodes = {nodes}\n"));
+            let tables = counts.iter().map(|nodes| format!("[[highest_throughput]]\nnodes = {nodes}\n"));
             read_text(&(two.clone() + &tables.collect::<String>()))
         };
         assert_eq!(clusters(&[1, 2, 3, 15]).unwrap().highest_throughput.len(), 4);

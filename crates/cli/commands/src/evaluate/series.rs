@@ -67,10 +67,7 @@ impl Series {
         let ratios = pairs.map(|(mine, theirs)| Some((figure.of(mine)? / figure.of(theirs)?).ln()));
         let ratios: Option<Vec<f64>> = ratios.map(|ratio| ratio.filter(|ratio| ratio.is_finite())).collect();
         let Estimate { mean, interval } = Estimate::of(&ratios?)?;
-        Some(Estimate {
-            mean: mean.exp(),
-            interval: interval.map(|(low, high)| (low.exp(), high.exp())),
-        })
+        Some(Estimate { mean: mean.exp(), interval: interval.map(|(low, high)| (low.exp(), high.exp())) })
     }
 
     /// Returns the latencies of all turns together.
@@ -146,20 +143,14 @@ mod tests {
         let estimate = Estimate::of(&[1.0, 2.0, 3.0]).unwrap();
         let (low, high) = estimate.interval.unwrap();
         assert_eq!(estimate.mean, 2.0);
-        assert!(
-            (low + 1.513).abs() < 1e-3 && (high - 5.513).abs() < 1e-3,
-            "{low} {high}"
-        );
+        assert!((low + 1.513).abs() < 1e-3 && (high - 5.513).abs() < 1e-3, "{low} {high}");
         assert_eq!(Estimate::of(&[7.0]).unwrap().interval, None);
         assert_eq!(Estimate::of(&[]), None);
     }
 
     /// Returns the answers a second over a turn in which the push that is due at a time is answered at `answer` of it.
     fn rates(pushes_per_s: u32, seconds: u64, answer: impl Fn(Duration) -> Duration) -> Vec<f64> {
-        let cluster = Cluster {
-            nodes: 3,
-            storage: Default::default(),
-        };
+        let cluster = Cluster { nodes: 3, storage: Default::default() };
         let (scenario, lasts) = (Scenario::of(cluster, pushes_per_s), Duration::from_secs(seconds));
         let mut turn = Measurement::new(lasts, pushes_per_s);
         for due in (0..scenario.pushes(lasts)).map(|push| scenario.due(push)) {
@@ -196,11 +187,7 @@ mod tests {
         use rand::{Rng as _, SeedableRng as _};
         let mut random = rand::rngs::ChaCha8Rng::seed_from_u64(1);
         let mut five = || -> Vec<f64> {
-            let mut normal = || {
-                (0..12)
-                    .map(|_| random.next_u32() as f64 / f64::from(u32::MAX))
-                    .sum::<f64>()
-            };
+            let mut normal = || (0..12).map(|_| random.next_u32() as f64 / f64::from(u32::MAX)).sum::<f64>();
             (0..5).map(|_| normal()).collect()
         };
         let inside = (0..2_000).filter(|_| {

@@ -65,9 +65,7 @@ pub(super) fn run_of(scenario: &Scenario, lasts: Duration, seed: u64) -> sim::Sc
     let crash = scenario.leader_dies.then(|| Fault {
         at: Instant(LOAD_AT.0 + micros(lasts / 2)),
         lasts: raft_core::Duration(micros(lasts + TAIL)),
-        what: FaultSpec::LeaderCrash {
-            tail: UnflushedTail::Lost,
-        },
+        what: FaultSpec::LeaderCrash { tail: UnflushedTail::Lost },
     });
     sim::Scenario {
         settings: Settings {
@@ -143,11 +141,7 @@ pub(super) fn logs(run: &sim::Scenario) -> BTreeMap<NodeId, String> {
             && !reported.is_routine()
         {
             let (at, node) = (event.at, *node);
-            let line = ActivityLine {
-                at,
-                node,
-                event: reported,
-            };
+            let line = ActivityLine { at, node, event: reported };
             *logs.entry(node).or_default() += &format!("{line}\n");
         }
     };
@@ -197,28 +191,21 @@ impl Meter {
     fn handle(&mut self, at: Instant, what: &RunEventKind) {
         let is_counted = at >= LOAD_AT && since_load(at) < self.turn.lasted;
         match what {
-            RunEventKind::Reported {
-                event: NodeEvent::Raft(Event::BecameLeader { .. }),
-                ..
-            } => match self.crashed_at {
-                None => drop(self.turn.first_leader.get_or_insert(Duration::from_micros(at.0))),
-                Some(crashed) => {
-                    let after = Duration::from_micros(at.since(crashed).0);
-                    self.turn.next_leader.get_or_insert(after);
+            RunEventKind::Reported { event: NodeEvent::Raft(Event::BecameLeader { .. }), .. } => {
+                match self.crashed_at {
+                    None => drop(self.turn.first_leader.get_or_insert(Duration::from_micros(at.0))),
+                    Some(crashed) => {
+                        let after = Duration::from_micros(at.since(crashed).0);
+                        self.turn.next_leader.get_or_insert(after);
+                    }
                 }
-            },
-            RunEventKind::Reported {
-                event: NodeEvent::Sent { to, summary, fate, .. },
-                ..
-            } if is_counted => {
+            }
+            RunEventKind::Reported { event: NodeEvent::Sent { to, summary, fate, .. }, .. } if is_counted => {
                 let counts = &mut self.turn.counts;
                 *counts.messages.entry(summary.kind().to_owned()).or_default() += 1;
                 counts.lost += u64::from(!matches!(fate, Fate::Arrives { .. }) || self.down.contains(to));
             }
-            RunEventKind::Reported {
-                event: NodeEvent::Synced { bytes, .. },
-                ..
-            } if is_counted => {
+            RunEventKind::Reported { event: NodeEvent::Synced { bytes, .. }, .. } if is_counted => {
                 let written = self.turn.counts.disk_bytes.unwrap_or(0);
                 self.turn.counts.disk_bytes = Some(written + bytes);
             }
@@ -226,18 +213,12 @@ impl Meter {
                 self.down.push(*node);
                 self.crashed_at.get_or_insert(at);
             }
-            RunEventKind::Invoked {
-                client,
-                call,
-                operation: Operation::Write(write),
-            } if write.pushes().is_some() => {
+            RunEventKind::Invoked { client, call, operation: Operation::Write(write) } if write.pushes().is_some() => {
                 if let Some(due) = self.due.get_mut(client).and_then(VecDeque::pop_front) {
                     self.in_progress.insert(call.0, due);
                 }
             }
-            RunEventKind::Returned {
-                call, result: Ok(_), ..
-            } => {
+            RunEventKind::Returned { call, result: Ok(_), .. } => {
                 if let Some(due) = self.in_progress.remove(&call.0) {
                     self.turn.add_answer(due, since_load(at));
                     if let Some(crashed) = self.crashed_at.filter(|crashed| due >= since_load(*crashed)) {

@@ -47,10 +47,8 @@ impl Evaluation {
         let mut latencies = Table::new(&["environment", "scenario", "percent", "ms"])?;
         let mut over_time = Table::new(&["environment", "scenario", "second", "answers_per_s", "slowest_ms"])?;
         let mut messages = Table::new(&["environment", "scenario", "kind", "per_s"])?;
-        for (Results { key, .. }, series) in self
-            .results
-            .iter()
-            .flat_map(|results| results.series.iter().map(move |series| (results, series)))
+        for (Results { key, .. }, series) in
+            self.results.iter().flat_map(|results| results.series.iter().map(move |series| (results, series)))
         {
             let name = &series.scenario.name;
             for figure in &FIGURES {
@@ -62,14 +60,7 @@ impl Evaluation {
                 }
                 for (turn, number) in series.turns.iter().zip(1_u32..) {
                     if let Some(value) = figure.of(turn) {
-                        turns.row(&[
-                            key,
-                            name,
-                            &number.to_string(),
-                            figure.key,
-                            figure.unit,
-                            &value.to_string(),
-                        ])?;
+                        turns.row(&[key, name, &number.to_string(), figure.key, figure.unit, &value.to_string()])?;
                     }
                 }
             }
@@ -81,13 +72,7 @@ impl Evaluation {
             }
             let numbers = series.answers_per_s().into_iter().zip(series.slowest_ms());
             for (second, (answers, slowest)) in series.middles().zip(numbers) {
-                over_time.row(&[
-                    key,
-                    name,
-                    &second.to_string(),
-                    &answers.to_string(),
-                    &slowest.to_string(),
-                ])?;
+                over_time.row(&[key, name, &second.to_string(), &answers.to_string(), &slowest.to_string()])?;
             }
             for kind in series.kinds() {
                 messages.row(&[key, name, kind, &series.messages_per_s(kind).to_string()])?;
@@ -168,16 +153,10 @@ fn series_to_json(series: &Series) -> Value {
         let Estimate { mean, interval } = series.estimate(figure)?;
         let values: Vec<Option<f64>> = series.turns.iter().map(|turn| figure.of(turn)).collect();
         let interval = interval.map(|(low, high)| [low, high]);
-        Some((
-            figure.key.to_owned(),
-            json!({ "mean": mean, "interval": interval, "turns": values }),
-        ))
+        Some((figure.key.to_owned(), json!({ "mean": mean, "interval": interval, "turns": values })))
     });
     let figures: serde_json::Map<String, Value> = figures.collect();
-    let messages = series
-        .kinds()
-        .into_iter()
-        .map(|kind| (kind.clone(), series.messages_per_s(kind).into()));
+    let messages = series.kinds().into_iter().map(|kind| (kind.clone(), series.messages_per_s(kind).into()));
     json!({
         "scenario": series.scenario,
         "figures": figures,

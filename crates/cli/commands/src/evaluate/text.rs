@@ -11,11 +11,7 @@ pub(super) fn shown(number: f64) -> String {
     let magnitude = number.abs().max(1e-9).log10().floor();
     let decimals = (2.0 - magnitude).clamp(0.0, 3.0) as usize;
     let text = format!("{number:.decimals$}");
-    let text = if text.contains('.') {
-        text.trim_end_matches('0').trim_end_matches('.')
-    } else {
-        &text
-    };
+    let text = if text.contains('.') { text.trim_end_matches('0').trim_end_matches('.') } else { &text };
     let (sign, digits) = text.strip_prefix('-').map_or(("", text), |digits| ("−", digits));
     let (whole, rest) = digits.split_at(digits.find('.').unwrap_or(digits.len()));
     let mut grouped = String::new();
@@ -46,10 +42,7 @@ pub(super) fn width(text: &str, size: f64) -> f64 {
     const MEASURED_SIZE: f64 = 100.0;
     register_plot_font();
     let (wide, narrow): (String, String) = text.chars().partition(|letter| letter.width() == Some(2));
-    let (narrow, _) = ("sans-serif", MEASURED_SIZE)
-        .into_font()
-        .box_size(&narrow)
-        .unwrap_or_default();
+    let (narrow, _) = ("sans-serif", MEASURED_SIZE).into_font().box_size(&narrow).unwrap_or_default();
     (f64::from(narrow) / MEASURED_SIZE * EM_SQUARE + wide.chars().count() as f64) * size
 }
 

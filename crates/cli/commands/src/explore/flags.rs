@@ -40,13 +40,7 @@ pub(crate) struct Explore {
     ///
     /// At that instant, all faults end, all writes finish, and all messages in flight are lost. The bounds
     /// count from there.
-    #[arg(
-        long,
-        value_name = "FILE",
-        requires = "at",
-        conflicts_with = "ClusterFlags",
-        help_heading = "Start"
-    )]
+    #[arg(long, value_name = "FILE", requires = "at", conflicts_with = "ClusterFlags", help_heading = "Start")]
     pub(super) from: Option<PathBuf>,
     /// The instant in the saved simulation, in seconds of virtual time
     #[arg(long, value_name = "SECONDS", requires = "from", value_parser = instant, help_heading = "Start")]
@@ -140,10 +134,7 @@ impl Explore {
 
     /// Returns the first state of the search.
     pub(super) fn start(&self) -> Result<Start, String> {
-        let mistakes = Mistakes {
-            ablate: self.ablate,
-            guess: self.guess,
-        };
+        let mistakes = Mistakes { ablate: self.ablate, guess: self.guess };
         let start = match (&self.from, self.at) {
             (Some(file), Some(seconds)) => {
                 let at = Instant((seconds * 1e6).round() as u64);
@@ -159,11 +150,7 @@ impl Explore {
         if self.guess && (bounds.wipes == 0 || !features.rejoin_as_learner) {
             return Err("--guess needs --wipes, and nodes with the feature rejoin_as_learner".to_owned());
         }
-        Ok(if self.no_symmetry {
-            start.without_symmetry()
-        } else {
-            start
-        })
+        Ok(if self.no_symmetry { start.without_symmetry() } else { start })
     }
 
     fn cluster(&self) -> Cluster {
@@ -204,9 +191,6 @@ fn gigabytes(text: &str) -> Result<f64, String> {
 }
 
 fn help() -> String {
-    let cases: Vec<String> = CASES
-        .iter()
-        .map(|it| format!("  {:<9} {}", it.name, it.about))
-        .collect();
+    let cases: Vec<String> = CASES.iter().map(|it| format!("  {:<9} {}", it.name, it.about)).collect();
     format!("Cases:\n{}\n\n{EXAMPLES}", cases.join("\n"))
 }

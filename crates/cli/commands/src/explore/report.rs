@@ -80,10 +80,7 @@ impl Answer<'_> {
                 "basic Raft does not survive a wiped disk, and the saved run lacks the feature rejoin_as_learner. Save a run that has it, with `ftq sim --features`",
             ),
         ];
-        warnings
-            .into_iter()
-            .filter_map(|(applies, text)| applies.then_some(text))
-            .collect()
+        warnings.into_iter().filter_map(|(applies, text)| applies.then_some(text)).collect()
     }
 
     fn stopped_by(&self) -> Option<&'static str> {
@@ -105,10 +102,9 @@ impl Answer<'_> {
         let mut lines = vec![match &self.report.end {
             End::Complete => format!("complete: {states}, no violation, within these bounds"),
             End::Violated(found) => self.violation_text(found),
-            End::OutOfMemory => stopped(
-                format!("at the limit of {} GB", self.args.memory),
-                ". Raise --memory, or lower a bound",
-            ),
+            End::OutOfMemory => {
+                stopped(format!("at the limit of {} GB", self.args.memory), ". Raise --memory, or lower a bound")
+            }
             End::Stopped if self.is_interrupted => stopped("by a signal".to_owned(), ""),
             End::Stopped => stopped("at the limit of --minutes".to_owned(), ""),
         }];
@@ -117,11 +113,7 @@ impl Answer<'_> {
         lines.push(format!("bounds: {}", self.bounds_text()));
         if self.saved.is_none() {
             for (milestone, steps) in &self.report.milestones {
-                lines.push(format!(
-                    "seen: {}, after {}",
-                    milestone.words().1,
-                    counted(*steps, "step")
-                ));
+                lines.push(format!("seen: {}, after {}", milestone.words().1, counted(*steps, "step")));
             }
             for milestone in self.missing() {
                 lines.push(format!("not seen: {}", milestone.words().1));
@@ -148,19 +140,9 @@ impl Answer<'_> {
     }
 
     fn violation_text(&self, found: &Counterexample) -> String {
-        let (guarantee, steps) = (
-            found.violation.guarantee.name(),
-            counted(found.steps.len() as u64, "step"),
-        );
-        let mut lines = vec![format!(
-            "{guarantee} violated after {steps}: {}",
-            found.violation.detail
-        )];
-        lines.extend(
-            (1..)
-                .zip(&found.steps)
-                .map(|(number, step)| format!("{number:>4}. {step}")),
-        );
+        let (guarantee, steps) = (found.violation.guarantee.name(), counted(found.steps.len() as u64, "step"));
+        let mut lines = vec![format!("{guarantee} violated after {steps}: {}", found.violation.detail)];
+        lines.extend((1..).zip(&found.steps).map(|(number, step)| format!("{number:>4}. {step}")));
         if let Some(Saved { failure, confirmed }) = &self.saved {
             lines.push(match confirmed {
                 Some(same) if same.guarantee == found.violation.guarantee => format!("the simulator agrees: {same}"),
@@ -217,11 +199,7 @@ impl Answer<'_> {
 
     fn bounds_text(&self) -> String {
         let flags = self.named_bounds().map(|(name, value)| format!("--{name} {value}"));
-        format!(
-            "{}; a log grows by at most {}",
-            flags.join(" "),
-            counted(self.bounds.entries(), "entry")
-        )
+        format!("{}; a log grows by at most {}", flags.join(" "), counted(self.bounds.entries(), "entry"))
     }
 
     pub(super) fn to_json(&self) -> Value {
@@ -294,12 +272,7 @@ mod tests {
 
     #[test]
     fn the_progress_counts_its_states() {
-        let line = |states| {
-            progress_text(&Progress {
-                states,
-                ..Progress::default()
-            })
-        };
+        let line = |states| progress_text(&Progress { states, ..Progress::default() });
         assert_eq!(line(1), "depth 0: 1 state, 0.0 GB");
         assert_eq!(line(1_001), "depth 0: 1,001 states, 0.0 GB");
     }

@@ -35,13 +35,7 @@ const VIOLATIONS: u64 = 9;
 impl<W: Write> Perfetto<W> {
     /// Writes to `out`.
     pub(crate) fn new(out: W) -> Perfetto<W> {
-        Perfetto {
-            out,
-            packet: Vec::new(),
-            has_started: false,
-            groups: BTreeSet::new(),
-            has_violations: false,
-        }
+        Perfetto { out, packet: Vec::new(), has_started: false, groups: BTreeSet::new(), has_violations: false }
     }
 
     fn write(&mut self, packet: TracePacket) -> io::Result<()> {
@@ -60,21 +54,14 @@ impl<W: Write> Perfetto<W> {
     }
 
     fn describe(&mut self, track_descriptor: TrackDescriptor) -> io::Result<()> {
-        self.write(TracePacket {
-            track_descriptor: Some(track_descriptor),
-            ..TracePacket::default()
-        })
+        self.write(TracePacket { track_descriptor: Some(track_descriptor), ..TracePacket::default() })
     }
 
     fn event(&mut self, kind: EventType, track: u64, at: Instant, event: TrackEvent) -> io::Result<()> {
         self.write(TracePacket {
             timestamp: Some(at.0.saturating_mul(1_000)),
             timestamp_clock_id: Some(BOOTTIME),
-            track_event: Some(TrackEvent {
-                r#type: Some(kind as i32),
-                track_uuid: Some(track),
-                ..event
-            }),
+            track_event: Some(TrackEvent { r#type: Some(kind as i32), track_uuid: Some(track), ..event }),
             ..TracePacket::default()
         })
     }
@@ -106,10 +93,7 @@ impl<W: Write> TrackWriter for Perfetto<W> {
     }
 
     fn end(&mut self, track: Track, at: Instant, note: (&'static str, &str)) -> io::Result<()> {
-        let event = TrackEvent {
-            debug_annotations: annotations(&[note]),
-            ..TrackEvent::default()
-        };
+        let event = TrackEvent { debug_annotations: annotations(&[note]), ..TrackEvent::default() };
         self.event(EventType::SliceEnd, uuid(track), at, event)
     }
 
@@ -163,10 +147,7 @@ fn named(track: Track, name: &str, notes: &[(&'static str, &str)]) -> TrackEvent
 fn annotations(notes: &[(&'static str, &str)]) -> Vec<DebugAnnotation> {
     let notes = notes.iter().filter(|(key, _)| !key.is_empty());
     notes
-        .map(|(key, note)| DebugAnnotation {
-            name: Some((*key).to_owned()),
-            string_value: Some((*note).to_owned()),
-        })
+        .map(|(key, note)| DebugAnnotation { name: Some((*key).to_owned()), string_value: Some((*note).to_owned()) })
         .collect()
 }
 

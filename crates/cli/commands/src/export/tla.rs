@@ -100,11 +100,7 @@ impl<W: Write> Tla<W> {
         if self.last_send.as_ref() == Some(&record) {
             return Ok(());
         }
-        let before = if self.steps == 0 {
-            "---- MODULE Run ----\nEXTENDS Integers\nSteps == <<\n "
-        } else {
-            ","
-        };
+        let before = if self.steps == 0 { "---- MODULE Run ----\nEXTENDS Integers\nSteps == <<\n " } else { "," };
         // A comment ends with its line. These two signs would begin or end another.
         let text = event.to_string().replace(['\n', '*'], " ");
         writeln!(self.out, "{before}{record} \\* {text}")?;
@@ -122,28 +118,15 @@ impl<W: Write> Tla<W> {
             return Ok(false);
         };
         let next = match next.map(|next| &next.what) {
-            Some(RunEventKind::Reported {
-                node: same,
-                event: NodeEvent::Raft(next),
-            }) if *same == node => Some(next),
+            Some(RunEventKind::Reported { node: same, event: NodeEvent::Raft(next) }) if *same == node => Some(next),
             _ => None,
         };
         match (open, next) {
-            (
-                Open::Start(found),
-                Some(Event::BecameFollower {
-                    reason: FollowReason::Booted,
-                    ..
-                }),
-            ) => {
+            (Open::Start(found), Some(Event::BecameFollower { reason: FollowReason::Booted, .. })) => {
                 let known = self.nodes.entry(node).or_default();
                 let is_wiped = known.is_lost && found.hard_state.term == Term(0);
                 let wipes = known.wipes + u32::from(is_wiped);
-                *known = Known {
-                    boot: known.boot,
-                    wipes,
-                    ..Known::default()
-                };
+                *known = Known { boot: known.boot, wipes, ..Known::default() };
                 if is_wiped {
                     self.step(&event, "Wipe", node, "")?;
                 }
@@ -157,9 +140,7 @@ impl<W: Write> Tla<W> {
             }
             (
                 Open::Entry(_, last),
-                Some(Event::Membership(MembershipEvent::ConfigurationAdopted {
-                    index, configuration, ..
-                })),
+                Some(Event::Membership(MembershipEvent::ConfigurationAdopted { index, configuration, .. })),
             ) if *index == last => {
                 self.step(&event, "Change", node, &members(last, configuration))?;
                 Ok(false)
@@ -174,18 +155,8 @@ impl<W: Write> Tla<W> {
     fn reported(&mut self, event: &RunEvent, node: NodeId, reported: &NodeEvent) -> io::Result<()> {
         let known = self.nodes.entry(node).or_default();
         match reported {
-            NodeEvent::Sent {
-                message: id,
-                to,
-                summary,
-                ..
-            } => {
-                let message = Message {
-                    from: node,
-                    to: *to,
-                    summary: *summary,
-                    wipes: known.wipes,
-                };
+            NodeEvent::Sent { message: id, to, summary, .. } => {
+                let message = Message { from: node, to: *to, summary: *summary, wipes: known.wipes };
                 self.sent.insert(*id, message);
                 if message.promises() {
                     self.step(event, "Send", node, &format!(", m |-> {message}"))?;
@@ -210,10 +181,7 @@ impl<W: Write> Tla<W> {
     fn raft_event(&mut self, event: &RunEvent, node: NodeId, what: &Event) -> io::Result<()> {
         let known = self.nodes.entry(node).or_default();
         let nothing = "[type |-> \"Nothing\", term |-> 0]".to_owned();
-        let cause = format!(
-            ", m |-> {}",
-            known.received.map_or(nothing, |message| message.to_string())
-        );
+        let cause = format!(", m |-> {}", known.received.map_or(nothing, |message| message.to_string()));
         let in_term = |term: &Term| format!(", term |-> {}", term.0);
         let uses = format!(", members |-> {}", known.members_index);
         let (action, fields) = match what {
@@ -227,12 +195,12 @@ impl<W: Write> Tla<W> {
             Event::BecamePreCandidate { term } => ("AskFirst", in_term(term)),
             Event::BecameCandidate { term } => ("Campaign", in_term(term)),
             Event::VoteGranted { .. } => ("Vote", cause),
-            Event::VoteCounted {
-                voter, granted: true, ..
+            Event::VoteCounted { voter, granted: true, .. }
+            | Event::Leadership(LeadershipEvent::PreVoteCounted { voter, granted: true, .. })
+                if *voter != node =>
+            {
+                ("CountVote", cause)
             }
-            | Event::Leadership(LeadershipEvent::PreVoteCounted {
-                voter, granted: true, ..
-            }) if *voter != node => ("CountVote", cause),
             Event::Leadership(LeadershipEvent::PreVoteAnswered { refusal: None, .. }) => {
                 let Some(grant) = known.received.and_then(|question| question.grant()) else {
                     return Ok(());
@@ -261,14 +229,11 @@ impl<W: Write> Tla<W> {
                 known.writes.push_back(*sequence);
                 ("Write", uses)
             }
-            Event::PersistCompleted {
-                sequence,
-                durable_index,
-            } => return self.flush(event, node, *sequence, *durable_index),
+            Event::PersistCompleted { sequence, durable_index } => {
+                return self.flush(event, node, *sequence, *durable_index);
+            }
             Event::PersistStale { sequence } => return self.flush(event, node, *sequence, LogIndex::ZERO),
-            Event::Membership(MembershipEvent::ConfigurationAdopted {
-                index, configuration, ..
-            }) => {
+            Event::Membership(MembershipEvent::ConfigurationAdopted { index, configuration, .. }) => {
                 known.members_index = *index;
                 self.named.extend(configuration.ids());
                 ("UseMembers", members(*index, configuration))
@@ -310,13 +275,7 @@ impl<W: Write> Exporter for Tla<W> {
                 self.ends_early = Some(RECOVERED);
             }
             RunEventKind::Recovered { .. } => self.ends_early = Some(RECOVERED),
-            RunEventKind::Started {
-                node,
-                boot,
-                recovery,
-                membership,
-                ..
-            } => {
+            RunEventKind::Started { node, boot, recovery, membership, .. } => {
                 let known = self.nodes.entry(*node).or_default();
                 let (before, recorded) = (known.boot.replace(*boot), self.boots.remove(&(*node, *boot)));
                 if before == Some(*boot) {
@@ -341,10 +300,7 @@ impl<W: Write> Exporter for Tla<W> {
                 }
                 self.open = Some((*node, Open::Start(found), event.clone()));
                 for reported in recorded.into_iter().flat_map(|recorded| recorded.events) {
-                    let what = RunEventKind::Reported {
-                        node: *node,
-                        event: reported,
-                    };
+                    let what = RunEventKind::Reported { node: *node, event: reported };
                     self.write_event(&RunEvent { at: event.at, what })?;
                 }
             }
@@ -394,11 +350,7 @@ fn entry(term: Term, index: LogIndex) -> String {
 
 fn members(index: LogIndex, configuration: &Configuration) -> String {
     let old = set(configuration.voters());
-    let new = if configuration.is_joint {
-        set(configuration.next_voters())
-    } else {
-        old.clone()
-    };
+    let new = if configuration.is_joint { set(configuration.next_voters()) } else { old.clone() };
     format!(", index |-> {index}, old |-> {old}, new |-> {new}")
 }
 
@@ -415,8 +367,5 @@ fn fields_of(state: &NodeState) -> String {
 
 fn recovered(found: &Recovery) -> String {
     let (term, vote) = (found.hard_state.term.0, vote(found.hard_state.voted_for));
-    format!(
-        ", term |-> {term}{vote}, last |-> {}, base |-> {}",
-        found.last_index, found.snapshot_index
-    )
+    format!(", term |-> {term}{vote}, last |-> {}, base |-> {}", found.last_index, found.snapshot_index)
 }

@@ -50,10 +50,7 @@ pub(super) struct Answer<'a> {
 
 impl<'a> Answer<'a> {
     pub(super) fn of(test: &'a LabTest) -> Result<Answer<'a>, String> {
-        Ok(Answer {
-            test,
-            mistake: test.first_mistake()?,
-        })
+        Ok(Answer { test, mistake: test.first_mistake()? })
     }
 
     pub(super) fn outcome(&self) -> Outcome {
@@ -73,17 +70,12 @@ impl<'a> Answer<'a> {
     pub(super) fn text(&self, suffix: &str) -> String {
         let test = self.test;
         let is_repeated = |why: &&String| test.go_reports.iter().any(|it| why.starts_with(&it.text));
-        let said = test
-            .failure
-            .iter()
-            .filter(|why| !is_repeated(why))
-            .chain(test.tester_warnings.iter().take(WARNINGS_MAX));
+        let said =
+            test.failure.iter().filter(|why| !is_repeated(why)).chain(test.tester_warnings.iter().take(WARNINGS_MAX));
         let mut parts = Vec::from_iter(said.map(|line| (vec![line.clone()], Vec::new())));
         let of_lead = |lead: &'a Lead| {
-            let place = lead
-                .node()
-                .zip(lead.place)
-                .map(|(node, (_, at_us))| format!("{node} at {}: ", seconds(at_us as i64)));
+            let place =
+                lead.node().zip(lead.place).map(|(node, (_, at_us))| format!("{node} at {}: ", seconds(at_us as i64)));
             (
                 vec![format!("{}{}", place.unwrap_or_default(), lead.text)],
                 Vec::from_iter(lead.evidence.iter().map(|it| &**it)),
@@ -91,10 +83,8 @@ impl<'a> Answer<'a> {
         };
         parts.extend(test.go_reports.iter().map(of_lead));
         parts.extend(self.mistake.iter().map(|it| {
-            let sentences = vec![
-                format!("wrong step at {}: {}", seconds(it.at_us), it.text),
-                format!("rule: {}", it.rule),
-            ];
+            let sentences =
+                vec![format!("wrong step at {}: {}", seconds(it.at_us), it.text), format!("rule: {}", it.rule)];
             (sentences, Vec::from_iter(it.evidence.iter().map(|it| &**it)))
         }));
         let is_needed = |stall: &&Lead| !stall.is_weak || self.mistake.is_none() && test.go_reports.is_empty();
@@ -103,17 +93,10 @@ impl<'a> Answer<'a> {
             parts.push((sentences, evidence));
         }
         if self.outcome() == Outcome::Red && test.stall.is_none() && test.go_reports.is_empty() {
-            parts.push((
-                vec!["No RPC shows a wrong step, or a place at which progress stops.".to_owned()],
-                Vec::new(),
-            ));
+            parts.push((vec!["No RPC shows a wrong step, or a place at which progress stops.".to_owned()], Vec::new()));
         }
         // Each sentence stays. The longest evidence gives way.
-        while parts
-            .iter()
-            .map(|(sentences, evidence)| sentences.len() + evidence.len())
-            .sum::<usize>()
-            >= LINES_MAX
+        while parts.iter().map(|(sentences, evidence)| sentences.len() + evidence.len()).sum::<usize>() >= LINES_MAX
             && parts
                 .iter_mut()
                 .max_by_key(|(_, evidence)| evidence.len())
@@ -124,9 +107,7 @@ impl<'a> Answer<'a> {
         for (sentences, evidence) in parts {
             text.extend(sentences.iter().map(|line| format!("       {line}\n")));
             text.extend(
-                evidence
-                    .iter()
-                    .map(|line| format!("         {}\n", String::from_iter(line.chars().take(QUOTE_MAX)))),
+                evidence.iter().map(|line| format!("         {}\n", String::from_iter(line.chars().take(QUOTE_MAX)))),
             );
         }
         text
@@ -135,11 +116,7 @@ impl<'a> Answer<'a> {
     pub(super) fn json(&self, round: u32, file: Option<&Path>) -> Value {
         let test = self.test;
         let of_lead = |lead: &Lead| json!({ "text": lead.text, "node": lead.node(), "at_us": lead.place.map(|(_, at_us)| at_us), "evidence": lead.evidence });
-        let clue = |lead: &Lead| {
-            lead.evidence
-                .iter()
-                .fold(lead.text.clone(), |all, line| all + "\n" + line)
-        };
+        let clue = |lead: &Lead| lead.evidence.iter().fold(lead.text.clone(), |all, line| all + "\n" + line);
         json!({
             "name": test.name,
             "round": round,

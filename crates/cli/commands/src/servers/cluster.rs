@@ -101,17 +101,12 @@ pub(crate) fn cluster(args: &ClusterArgs, packed: &[u8]) -> Result<Exit, String>
     let supervisor = Arc::new(Mutex::new(supervisor));
     let nodes = Nodes::Local(Arc::clone(&supervisor));
     let page = page_files::find(args.site.as_deref(), packed).and_then(|site| {
-        listen_from(args.port, |address| {
-            page_server::serve(&site, address, &config, nodes.clone(), args.token)
-        })
+        listen_from(args.port, |address| page_server::serve(&site, address, &config, nodes.clone(), args.token))
     });
     if let (Ok(address), true) = (&page, args.open) {
         open_browser(address);
     }
-    let page = page.map_or_else(
-        |why| format!("There is no page: {why}"),
-        |address| format!("The page:    {address}"),
-    );
+    let page = page.map_or_else(|why| format!("There is no page: {why}"), |address| format!("The page:    {address}"));
     out::announce(&format!(
         "Started {} of {}.\n{page}\nA client:    ftq client --config {}\nCtrl-C stops these nodes. Their data remains in {}\n",
         out::counted(members.len() as u64, "node"),
@@ -120,10 +115,7 @@ pub(crate) fn cluster(args: &ClusterArgs, packed: &[u8]) -> Result<Exit, String>
         args.dir.display()
     ));
     if !removed.is_empty() {
-        out::announce(&format!(
-            "Not started, because no longer a member: {}\n",
-            node_names(&removed)
-        ));
+        out::announce(&format!("Not started, because no longer a member: {}\n", node_names(&removed)));
     }
     let print_event = |event: &ClusterEvent| match event {
         ClusterEvent::NewLeader(node, term) => {
@@ -150,9 +142,7 @@ pub(crate) fn cluster(args: &ClusterArgs, packed: &[u8]) -> Result<Exit, String>
             }
         }
         let ended = running.take_ended().into_iter();
-        let ended: Vec<_> = ended
-            .map(|(id, status)| (id, status, running.last_error_line(id)))
-            .collect();
+        let ended: Vec<_> = ended.map(|(id, status)| (id, status, running.last_error_line(id))).collect();
         drop(running);
         for (id, status, why) in ended {
             if !members.contains(&id) {

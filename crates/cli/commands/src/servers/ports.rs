@@ -16,10 +16,7 @@ use crate::{cluster_file, out};
 /// Other programs have too many of the ports, or the folder is a copy of a cluster that runs.
 pub(super) fn check(file: &Path, config: &Arc<ClusterConfig>) -> Result<(), String> {
     let is_half = |count: usize| 2 * count >= config.nodes.len();
-    let copied = config
-        .nodes
-        .iter()
-        .filter(|node| join::check_edited_address(config, node).is_err());
+    let copied = config.nodes.iter().filter(|node| join::check_edited_address(config, node).is_err());
     if is_half(copied.count()) {
         return refuse_copy(config);
     }
@@ -30,13 +27,7 @@ pub(super) fn check(file: &Path, config: &Arc<ClusterConfig>) -> Result<(), Stri
     let taken = Vec::from_iter(taken.map(|node| node.port.to_string()));
     if !is_half(taken.len()) {
         // Members on other machines may still admit these nodes, so they start.
-        if is_half(
-            config
-                .nodes
-                .iter()
-                .filter(|node| join::is_outdated_copy(config, node.id))
-                .count(),
-        ) {
+        if is_half(config.nodes.iter().filter(|node| join::is_outdated_copy(config, node.id)).count()) {
             out::warn(&format!(
                 "this folder is a copy whose original has run since, so its nodes do not vote. {}",
                 commands_to_separate(config)?
@@ -65,10 +56,7 @@ fn refuse_copy(config: &ClusterConfig) -> Result<(), String> {
 
 /// Returns the commands that restore the data of a folder into a new cluster beside it.
 fn commands_to_separate(config: &ClusterConfig) -> Result<String, String> {
-    let copy = config
-        .folder
-        .canonicalize()
-        .map_err(|error| format!("{}: {error}", config.folder.display()))?;
+    let copy = config.folder.canonicalize().map_err(|error| format!("{}: {error}", config.folder.display()))?;
     let mut folders = (1..u32::MAX).map(|number| copy.with_file_name(format!("separate-{number}")));
     let folder = folders.find(|folder| !folder.exists()).unwrap_or_default();
     let free = config::free_addresses(config.nodes.len()).map_err(|error| error.to_string())?;

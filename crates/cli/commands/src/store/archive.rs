@@ -24,9 +24,7 @@ pub(super) fn prepare_writing(config: &ClusterConfig) -> Result<TempDir, String>
 pub(super) fn write(folder: &Path) -> Result<(), String> {
     let mut archive = tar::Builder::new(io::BufWriter::new(stdout().lock()));
     archive.sparse(false);
-    let written = archive
-        .append_dir_all("", folder)
-        .and_then(|()| archive.into_inner()?.flush());
+    let written = archive.append_dir_all("", folder).and_then(|()| archive.into_inner()?.flush());
     written.map_err(|error| format!("the archive cannot be written: {error}"))
 }
 

@@ -15,17 +15,13 @@ use crate::out;
 /// # Errors
 /// A node cannot be copied, or no copy is that of a member.
 pub(super) fn backup(config: &ClusterConfig, nodes: &[NodeId], to: &Path) -> Result<(), String> {
-    let packed = archive::is_stream(to)
-        .then(|| archive::prepare_writing(config))
-        .transpose()?;
+    let packed = archive::is_stream(to).then(|| archive::prepare_writing(config)).transpose()?;
     let (store, to) = (Store::of(config), packed.as_ref().map_or(to, |folder| folder.path()));
     let present = store.present()?;
     if present.has_leader {
         // The copies should know that the last answered operations are committed. The copy itself reports an error.
         let deadline = Instant::now() + Store::COMMIT_LAG;
-        nodes
-            .iter()
-            .for_each(|node| drop(store.inspect_settled(*node, deadline)));
+        nodes.iter().for_each(|node| drop(store.inspect_settled(*node, deadline)));
     }
     // One damaged node must not prevent the copies of the others.
     let mut failures = Vec::new();
@@ -49,9 +45,6 @@ pub(super) fn backup(config: &ClusterConfig, nodes: &[NodeId], to: &Path) -> Res
     if !failures.is_empty() {
         return Err(failures.join("; "));
     }
-    store
-        .check_current(to, &present)?
-        .iter()
-        .for_each(|warning| out::warn(warning));
+    store.check_current(to, &present)?.iter().for_each(|warning| out::warn(warning));
     Ok(())
 }

@@ -62,22 +62,11 @@ pub(super) fn recover(args: &Recover) -> Result<Exit, String> {
         ));
     }
     let (store, nodes) = (Store::of(&config), targets(&config, args.id, args.epoch)?);
-    let unpacked = args
-        .from
-        .as_deref()
-        .is_some_and(archive::is_stream)
-        .then(|| archive::read(&config))
-        .transpose()?;
+    let unpacked = args.from.as_deref().is_some_and(archive::is_stream).then(|| archive::read(&config)).transpose()?;
     let survey = store.survey(unpacked.as_ref().map(|folder| folder.path()).or(args.from.as_deref()))?;
     if survey.source != Source::Interrupted {
         out::print(&survey.copies.iter().map(finding_text).collect::<String>())?;
-        out::print(
-            &survey
-                .saved
-                .iter()
-                .map(|saved| saved_text(store, saved))
-                .collect::<String>(),
-        )?;
+        out::print(&survey.saved.iter().map(|saved| saved_text(store, saved)).collect::<String>())?;
     }
     let plan = survey.plan.as_ref().map_err(Clone::clone)?;
     out::print(&plan_text(store, &survey, plan))?;
@@ -100,10 +89,7 @@ pub(super) fn recover(args: &Recover) -> Result<Exit, String> {
         restored.epoch
     );
     if args.id.is_some() && args.epoch.is_none() && config.nodes.len() > 1 {
-        text += &format!(
-            "Recover each other node from the same copies, with --epoch {}\n",
-            restored.epoch
-        );
+        text += &format!("Recover each other node from the same copies, with --epoch {}\n", restored.epoch);
     }
     out::print(&(text + &next_steps(&restored)))?;
     Ok(Exit::Clean)
@@ -133,10 +119,7 @@ fn check(
             ))?;
         }
     }
-    store
-        .check_stopped(&plan.state, nodes, epoch)?
-        .iter()
-        .for_each(|warning| out::warn(warning));
+    store.check_stopped(&plan.state, nodes, epoch)?.iter().for_each(|warning| out::warn(warning));
     Ok(())
 }
 
@@ -161,11 +144,7 @@ fn finding_text(Finding { node, condition }: &Finding) -> String {
         Condition::Empty => format!("{node}: empty\n"),
         Condition::Intact(log) => format!("{node}: intact; {}\n", summary_text(log)),
         Condition::InDoubt(log, doubt) => format!("{node}: {doubt}; {}\n", summary_text(log)),
-        Condition::Damaged {
-            why,
-            reaches,
-            is_complete,
-        } => {
+        Condition::Damaged { why, reaches, is_complete } => {
             let rest = match (*reaches, is_complete) {
                 (LogIndex::ZERO, _) => "none of it is used".to_owned(),
                 (last, true) => format!("with the other copies, it is complete up to its last entry, {}", last.0),
@@ -182,10 +161,7 @@ fn saved_text(store: Store<'_>, saved: &SavedData) -> String {
         "{node}: set aside, with committed entries that its leader lacked; {}\n",
         summary_text(&store.summary(&saved.state))
     );
-    text += &format!(
-        "  To continue from this log instead:  ftq store recover --from {}",
-        out::quoted(&saved.folder)
-    );
+    text += &format!("  To continue from this log instead:  ftq store recover --from {}", out::quoted(&saved.folder));
     let config = store.config;
     if config.nodes.iter().all(|founder| config.folder_of(founder.id).exists()) {
         return text + "\n";
@@ -202,12 +178,7 @@ fn summary_text(log: &Summary) -> String {
         last => format!("snapshot up to entry {}", last.0),
     };
     let (term, index) = log.last_entry;
-    format!(
-        "last entry {} of {}; {snapshot}; {}",
-        index.0,
-        server::term_name(term),
-        log.members
-    )
+    format!("last entry {} of {}; {snapshot}; {}", index.0, server::term_name(term), log.members)
 }
 
 /// Returns what the new history has, and what it may lack.

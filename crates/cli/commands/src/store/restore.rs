@@ -40,14 +40,8 @@ pub(super) fn restore(
 ) -> Result<String, String> {
     let nodes = targets(config, id, epoch)?;
     let unpacked = archive::is_stream(from).then(|| archive::read(config)).transpose()?;
-    let (store, from) = (
-        Store::of(config),
-        unpacked.as_ref().map_or(from, |folder| folder.path()),
-    );
-    store
-        .check_stopped(&store.latest_copy(from)?.0, &nodes, epoch)?
-        .iter()
-        .for_each(|warning| out::warn(warning));
+    let (store, from) = (Store::of(config), unpacked.as_ref().map_or(from, |folder| folder.path()));
+    store.check_stopped(&store.latest_copy(from)?.0, &nodes, epoch)?.iter().for_each(|warning| out::warn(warning));
     let restored = store.restore(&nodes, from, epoch)?;
     if restored.was_other_history {
         out::warn(
@@ -63,10 +57,7 @@ pub(super) fn restore(
         restored.epoch
     );
     if id.is_some() && epoch.is_none() && config.nodes.len() > 1 {
-        text += &format!(
-            "Restore each other node from the same copies, with --epoch {}\n",
-            restored.epoch
-        );
+        text += &format!("Restore each other node from the same copies, with --epoch {}\n", restored.epoch);
     }
     text += &next_steps(&restored);
     let members = restored.members;

@@ -85,17 +85,8 @@ impl Shown {
         })?;
         let queues = replica.queues().queues().len();
         let outcomes = state.outcomes(replica);
-        let (end, count) = if flags.committed {
-            (outcomes.len(), usize::MAX)
-        } else {
-            (state.log.len(), ENTRIES)
-        };
-        Ok(Shown {
-            state,
-            queues,
-            outcomes,
-            positions: end.saturating_sub(flags.entries.unwrap_or(count))..end,
-        })
+        let (end, count) = if flags.committed { (outcomes.len(), usize::MAX) } else { (state.log.len(), ENTRIES) };
+        Ok(Shown { state, queues, outcomes, positions: end.saturating_sub(flags.entries.unwrap_or(count))..end })
     }
 
     /// Returns the entries to print, each with its outcome if it is committed.
@@ -112,18 +103,12 @@ impl Shown {
             Some(NodeId::NOBODY) => "no vote until it has caught up".to_owned(),
             Some(node) => format!("voted for {node}"),
         };
-        let mut text = format!(
-            "{}: {}, {voted}; storage = \"{}\"\n",
-            state.node,
-            term_name(state.hard_state.term),
-            state.storage
-        );
+        let mut text =
+            format!("{}: {}, {voted}; storage = \"{}\"\n", state.node, term_name(state.hard_state.term), state.storage);
         if let Some((index, configuration)) = state.configuration() {
             text += &format!("  members since entry {}: {configuration}\n", index.0);
-            for node in configuration
-                .members
-                .iter()
-                .filter_map(|member| LoggedAddress::decode(&member.address)?.of(member.id))
+            for node in
+                configuration.members.iter().filter_map(|member| LoggedAddress::decode(&member.address)?.of(member.id))
             {
                 text += &format!("    {} at {}\n", node.id, node.address());
             }
@@ -149,12 +134,7 @@ impl Shown {
                 Some(Outcome::Duplicate(_)) => "  duplicate: not applied again".to_owned(),
                 Some(Outcome::Applied(_)) | None => String::new(),
             };
-            text += &format!(
-                "  {:>6}  {}  {}{result}\n",
-                index.0,
-                short_term(entry.term),
-                text_of(&entry.payload)
-            );
+            text += &format!("  {:>6}  {}  {}{result}\n", index.0, short_term(entry.term), text_of(&entry.payload));
         }
         let (committed, last) = (state.committed.0, state.last_entry().1.0);
         text + &format!("  known to be committed: up to entry {committed} of {last}\n")
@@ -218,12 +198,7 @@ fn entry_json((index, entry, outcome): (LogIndex, &Entry<Command>, Option<Outcom
         "outcome": name,
         "answer": output.map(|output| output.to_string()),
     });
-    if let Payload::Command(Command::Write {
-        session,
-        sequence,
-        write,
-    }) = &entry.payload
-    {
+    if let Payload::Command(Command::Write { session, sequence, write }) = &entry.payload {
         // As a person types it, and with all items.
         object["command"] = write.to_string().into();
         object["session"] = session.to_string().into();

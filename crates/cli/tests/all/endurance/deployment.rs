@@ -33,11 +33,7 @@ pub(super) struct Deployment {
 
 impl Deployment {
     pub(super) fn new() -> Deployment {
-        let folder = tempfile::Builder::new()
-            .prefix("ftqueue-endure-")
-            .tempdir()
-            .unwrap()
-            .keep();
+        let folder = tempfile::Builder::new().prefix("ftqueue-endure-").tempdir().unwrap().keep();
         println!("the cluster is in {}", folder.display());
         // Every address in 127.0.0.0/8 is this machine. With its own address, no other program takes the port of a killed node.
         let [_, _, a, b] = std::process::id().to_be_bytes();
@@ -52,10 +48,8 @@ impl Deployment {
         .unwrap();
         let file = folder.join("cluster.toml");
         fs::write(&file, text.replace("127.0.0.1", &host) + TLS).unwrap();
-        let deployment = Deployment {
-            config: Arc::new(ClusterConfig::read(&file).unwrap()),
-            authority: Authority::new(&folder),
-        };
+        let deployment =
+            Deployment { config: Arc::new(ClusterConfig::read(&file).unwrap()), authority: Authority::new(&folder) };
         deployment.authority.certify(&deployment.config);
         deployment.set_clock(0);
         // Nodes restart from a copy, so a build during the run does not change them.
@@ -122,10 +116,7 @@ impl Deployment {
             .arg(&self.config.folder)
             .arg("--site")
             .arg(self.path("site"))
-            .env(
-                "LD_PRELOAD",
-                env::var_os("FTQUEUE_FAKETIME").expect("FTQUEUE_FAKETIME names libfaketimeMT.so.1"),
-            )
+            .env("LD_PRELOAD", env::var_os("FTQUEUE_FAKETIME").expect("FTQUEUE_FAKETIME names libfaketimeMT.so.1"))
             .env("FAKETIME_TIMESTAMP_FILE", self.path("clock"))
             .env("FAKETIME_CACHE_DURATION", "1")
             // Setting the clock of a machine changes neither its monotonic clock nor the times of its files.
@@ -134,12 +125,7 @@ impl Deployment {
             .stdout(File::create(self.path("cluster.out")).unwrap())
             .stderr(File::create(self.path("cluster.err")).unwrap())
             .start();
-        let mut supervisor = Supervisor {
-            deployment: self,
-            child,
-            page: String::new(),
-            nodes: Mutex::default(),
-        };
+        let mut supervisor = Supervisor { deployment: self, child, page: String::new(), nodes: Mutex::default() };
         supervisor.page = eventually(WITHIN, "the address of the page", || {
             let printed = fs::read_to_string(self.path("cluster.out")).unwrap();
             Some(printed.split_once("http://")?.1.split_once('/')?.0.to_owned())
@@ -213,12 +199,7 @@ impl Supervisor<'_> {
         );
         socket.write_all(request.as_bytes()).unwrap();
         let mut answer = BufReader::new(socket);
-        answer
-            .by_ref()
-            .lines()
-            .map(Result::unwrap)
-            .find(String::is_empty)
-            .unwrap();
+        answer.by_ref().lines().map(Result::unwrap).find(String::is_empty).unwrap();
         // The first message comes when the process runs.
         answer.read_exact(&mut [0]).unwrap();
         drop(answer);
@@ -237,9 +218,7 @@ impl Supervisor<'_> {
 
     fn find(&self, id: NodeId) {
         eventually(WITHIN, &format!("{id} has booted"), || self.state(id));
-        wait_until(&format!("{id} has logged its start"), || {
-            self.deployment.log(id).contains('\n')
-        });
+        wait_until(&format!("{id} has logged its start"), || self.deployment.log(id).contains('\n'));
         self.adopt(id, process_of(&self.deployment.config.folder, id.0));
     }
 

@@ -83,12 +83,7 @@ impl Faults<'_> {
     /// Lets further members join, move and leave for this time, among the other faults.
     pub(super) fn run_with_guests(&mut self, supervisor: &Supervisor<'_>, length: Duration) {
         let visit = [Fault::Guest; 3];
-        self.repeat(
-            supervisor,
-            length,
-            visit.to_vec(),
-            &[&ROUND[..], &visit, &visit].concat(),
-        );
+        self.repeat(supervisor, length, visit.to_vec(), &[&ROUND[..], &visit, &visit].concat());
         while self.guest.is_some() {
             self.advance_guest(supervisor);
         }
@@ -110,9 +105,7 @@ impl Faults<'_> {
             let committed = wait_for_commits(supervisor, 1);
             for id in victims {
                 eventually(WITHIN, &format!("{id} catches up"), || {
-                    supervisor
-                        .state(id)
-                        .filter(|state| state.last_applied.0 >= committed && !state.is_rejoining)
+                    supervisor.state(id).filter(|state| state.last_applied.0 >= committed && !state.is_rejoining)
                 });
             }
             thread::sleep((length * number / count).saturating_sub(started.elapsed()));
@@ -149,11 +142,7 @@ impl Faults<'_> {
         for &id in victims {
             let is_leader = supervisor.leader().is_some_and(|leader| leader.id == id);
             supervisor.end(id, "KILL");
-            self.count(if is_leader {
-                "killed leaders"
-            } else {
-                "killed followers"
-            });
+            self.count(if is_leader { "killed leaders" } else { "killed followers" });
         }
         wait_for_commits(supervisor, ENTRIES);
         victims.iter().for_each(|id| supervisor.restart(*id));
@@ -161,10 +150,7 @@ impl Faults<'_> {
 
     /// Stops a follower and then the leader with SIGTERM, unless that is the guest.
     fn terminate(&mut self, supervisor: &Supervisor<'_>, victims: &[NodeId]) {
-        for (is_leader, effect) in [
-            (false, "followers stopped with SIGTERM"),
-            (true, "leaders stopped with SIGTERM"),
-        ] {
+        for (is_leader, effect) in [(false, "followers stopped with SIGTERM"), (true, "leaders stopped with SIGTERM")] {
             let leader = eventually(WITHIN, "a leader", || supervisor.leader()).id;
             if let Some(&id) = victims.iter().find(|id| (**id == leader) == is_leader) {
                 supervisor.end(id, "TERM");
@@ -182,9 +168,7 @@ impl Faults<'_> {
             fs::remove_file(&path).or_else(|_| fs::remove_dir_all(&path)).unwrap();
         }
         supervisor.restart(id);
-        wait_until(&format!("{id} is admitted"), || {
-            self.deployment.log(id).contains("has caught up, and may vote")
-        });
+        wait_until(&format!("{id} is admitted"), || self.deployment.log(id).contains("has caught up, and may vote"));
         self.count("wiped nodes that a leader admitted");
     }
 
@@ -204,9 +188,7 @@ impl Faults<'_> {
     fn fill_disk(&mut self, supervisor: &Supervisor<'_>, id: NodeId) {
         let before = self.deployment.log(id).len();
         let wait_for = |text: &str| {
-            wait_until(&format!("{id} logs {text:?}"), || {
-                self.deployment.log(id)[before..].contains(text)
-            });
+            wait_until(&format!("{id} logs {text:?}"), || self.deployment.log(id)[before..].contains(text));
         };
         // Without a reader, SQLite reuses its write-ahead log, and may need no new space.
         let reader = self.reader(id);
@@ -230,14 +212,9 @@ impl Faults<'_> {
         let before = real();
         self.kill(supervisor, &[id]);
         let log = self.deployment.log(id);
-        let date = command("date")
-            .args(["+%s", "--date", log.split(' ').next().unwrap()])
-            .succeed();
+        let date = command("date").args(["+%s", "--date", log.split(' ').next().unwrap()]).succeed();
         let logged: i64 = date.trim().parse().expect(&log);
-        assert!(
-            (before..=real()).contains(&(logged - self.clock_error)),
-            "the clock of {id} was not moved: {log}"
-        );
+        assert!((before..=real()).contains(&(logged - self.clock_error)), "the clock of {id} was not moved: {log}");
         self.count("moved clocks that a node logged");
     }
 
@@ -283,9 +260,7 @@ impl Faults<'_> {
 
 impl fmt::Display for Faults<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.effects
-            .iter()
-            .try_for_each(|(effect, count)| write!(f, "\n{count:8} {effect}"))
+        self.effects.iter().try_for_each(|(effect, count)| write!(f, "\n{count:8} {effect}"))
     }
 }
 
@@ -297,7 +272,5 @@ fn last_committed(reader: &Connection) -> rusqlite::Result<Option<i64>> {
 fn wait_for_commits(supervisor: &Supervisor<'_>, entries: u64) -> u64 {
     let committed = || supervisor.leader().map(|leader| leader.commit_index.0);
     let wanted = eventually(WITHIN, "a leader", committed) + entries;
-    eventually(WITHIN, "the cluster commits entries", || {
-        committed().filter(|index| *index >= wanted)
-    })
+    eventually(WITHIN, "the cluster commits entries", || committed().filter(|index| *index >= wanted))
 }

@@ -23,12 +23,7 @@ impl<'a> Guest<'a> {
     /// Starts a node, and waits until it is a voter.
     pub(super) fn join(deployment: &'a Deployment, supervisor: &Supervisor<'_>) -> Guest<'a> {
         let (node, id) = start(deployment, supervisor, &[]);
-        Guest {
-            deployment,
-            id,
-            node,
-            has_moved: false,
-        }
+        Guest { deployment, id, node, has_moved: false }
     }
 
     /// Stops the node, and waits until the leader has committed its new address.
@@ -38,9 +33,7 @@ impl<'a> Guest<'a> {
         self.stop(supervisor);
         let (node, id) = start(self.deployment, supervisor, &["--id", &self.id.0.to_string()]);
         assert_eq!(id, self.id, "the node has joined again");
-        eventually(WITHIN, "the new address in the log", || {
-            changed_at().filter(|index| *index > before)
-        });
+        eventually(WITHIN, "the new address in the log", || changed_at().filter(|index| *index > before));
         (self.node, self.has_moved) = (node, true);
     }
 
@@ -53,9 +46,7 @@ impl<'a> Guest<'a> {
     /// Makes the node the leader, removes it, and deletes its files.
     pub(super) fn remove(mut self, supervisor: &Supervisor<'_>) {
         for order in ["transfer", "remove"] {
-            eventually(WITHIN, order, || {
-                members(self.deployment, &[order, &self.id.0.to_string()])
-            });
+            eventually(WITHIN, order, || members(self.deployment, &[order, &self.id.0.to_string()]));
         }
         self.node.says("was removed from the cluster");
         self.stop(supervisor);
@@ -68,17 +59,8 @@ impl<'a> Guest<'a> {
 /// Starts a node on a free port, and waits until it runs there as a voter.
 fn start(deployment: &Deployment, supervisor: &Supervisor<'_>, more: &[&str]) -> (Node, NodeId) {
     let contact = &deployment.config.nodes[0];
-    let port = TcpListener::bind((contact.name(), 0))
-        .unwrap()
-        .local_addr()
-        .unwrap()
-        .port();
-    let arguments = [
-        "--join",
-        &contact.address(),
-        "--advertise",
-        &format!("{}:{port}", contact.host),
-    ];
+    let port = TcpListener::bind((contact.name(), 0)).unwrap().local_addr().unwrap().port();
+    let arguments = ["--join", &contact.address(), "--advertise", &format!("{}:{port}", contact.host)];
     let node = Node::start(&deployment.path("cluster.toml"), &[&arguments, more].concat());
     let id = eventually(WITHIN, "a voter at the new address", || {
         let roster = members(deployment, &[]).filter(|roster| !roster.is_changing)?;
@@ -91,13 +73,6 @@ fn start(deployment: &Deployment, supervisor: &Supervisor<'_>, more: &[&str]) ->
 
 /// Runs `ftq client members`. Returns the members after it, if it has succeeded.
 fn members(deployment: &Deployment, order: &[&str]) -> Option<Roster> {
-    let output = deployment
-        .ftq(&["client"])
-        .arg("members")
-        .args(order)
-        .arg("--json")
-        .run();
-    serde_json::from_slice(&output.stdout)
-        .ok()
-        .filter(|_| output.status.success())
+    let output = deployment.ftq(&["client"]).arg("members").args(order).arg("--json").run();
+    serde_json::from_slice(&output.stdout).ok().filter(|_| output.status.success())
 }

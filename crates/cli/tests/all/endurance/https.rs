@@ -36,10 +36,7 @@ impl Authority {
         let mut client = client.with_root_certificates(roots).with_no_client_auth();
         // A resumed session would report the certificate of an earlier connection.
         client.resumption = rustls::client::Resumption::disabled();
-        Authority {
-            issuer: Issuer::new(parameters, key),
-            client: Arc::new(client),
-        }
+        Authority { issuer: Issuer::new(parameters, key), client: Arc::new(client) }
     }
 
     /// Overwrites the key and the certificate of the nodes, and returns the certificate.
@@ -97,9 +94,6 @@ impl Connection {
         let length = head.lines().find_map(|line| line.strip_prefix("content-length: "));
         let mut body = vec![0; length.expect(&head).parse().unwrap()];
         self.stream.read_exact(&mut body)?;
-        Ok((
-            head.split(' ').nth(1).unwrap().parse().unwrap(),
-            String::from_utf8(body).unwrap(),
-        ))
+        Ok((head.split(' ').nth(1).unwrap().parse().unwrap(), String::from_utf8(body).unwrap()))
     }
 }

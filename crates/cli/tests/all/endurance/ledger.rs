@@ -23,12 +23,7 @@ struct Item {
 
 impl Ledger {
     pub(super) fn new(first: i64) -> Ledger {
-        Ledger {
-            first,
-            items: Vec::new(),
-            wrong: Vec::new(),
-            answered: 0,
-        }
+        Ledger { first, items: Vec::new(), wrong: Vec::new(), answered: 0 }
     }
 
     pub(super) fn next_item(&self) -> i64 {
@@ -42,11 +37,7 @@ impl Ledger {
 
     /// Returns the item for a push that starts now.
     pub(super) fn new_item(&mut self) -> i64 {
-        self.items.push(Item {
-            submitted: Instant::now(),
-            acknowledged: None,
-            popped: None,
-        });
+        self.items.push(Item { submitted: Instant::now(), acknowledged: None, popped: None });
         self.next_item() - 1
     }
 
@@ -58,10 +49,7 @@ impl Ledger {
 
     pub(super) fn popped(&mut self, item: i64, submitted: Instant) {
         self.answered += 1;
-        match self
-            .position(item)
-            .map(|position| self.items[position].popped.replace(submitted..Instant::now()))
-        {
+        match self.position(item).map(|position| self.items[position].popped.replace(submitted..Instant::now())) {
             Ok(None) => {}
             Ok(Some(_)) => self.wrong.push(format!("{item} was popped twice")),
             Err(why) => self.wrong.push(why),
@@ -70,15 +58,9 @@ impl Ledger {
 
     /// Checks that each acknowledged item was popped once or is once in the queue.
     pub(super) fn check_all(&self, queue: &[i64]) -> Result<String, String> {
-        self.check(
-            queue,
-            |item| item.acknowledged.is_some() && item.popped.is_none(),
-            |item| item.popped.is_some(),
-        )?;
+        self.check(queue, |item| item.acknowledged.is_some() && item.popped.is_none(), |item| item.popped.is_some())?;
         let acknowledged = self.items.iter().filter(|item| item.acknowledged.is_some()).count();
-        Ok(format!(
-            "each of {acknowledged} acknowledged items came out exactly once"
-        ))
+        Ok(format!("each of {acknowledged} acknowledged items came out exactly once"))
     }
 
     /// Checks that a restored queue has the effect of all operations before the backup, and of none after it.
@@ -92,10 +74,7 @@ impl Ledger {
         self.check(queue, is_required, |item| is_later(item) || was_popped(item))?;
         let required = self.items.iter().filter(|item| is_required(item)).count();
         let later = self.items.iter().filter(|item| is_later(item)).count();
-        assert!(
-            required > 0 && later > 0,
-            "the restore had nothing to bring back or to undo"
-        );
+        assert!(required > 0 && later > 0, "the restore had nothing to bring back or to undo");
         Ok(format!(
             "the restored queue has all {required} items from before the backup, no popped one, and none of {later} later ones"
         ))
@@ -127,9 +106,7 @@ impl Ledger {
 
     fn position(&self, item: i64) -> Result<usize, String> {
         let is_known = (self.first..self.next_item()).contains(&item);
-        is_known
-            .then(|| (item - self.first) as usize)
-            .ok_or_else(|| format!("{item} was never pushed"))
+        is_known.then(|| (item - self.first) as usize).ok_or_else(|| format!("{item} was never pushed"))
     }
 }
 

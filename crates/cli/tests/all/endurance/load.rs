@@ -99,8 +99,7 @@ impl Load<'_> {
             let (sender, results) = mpsc::channel();
             for sender in vec![sender; IN_PROGRESS_MAX as usize] {
                 let pop = Operation::Write(Write::Pop { qid: self.qid });
-                self.client
-                    .start(pop, None, PATIENCE, move |done| drop(sender.send(done)));
+                self.client.start(pop, None, PATIENCE, move |done| drop(sender.send(done)));
             }
             for _ in 0..IN_PROGRESS_MAX {
                 match results.recv_timeout(2 * PATIENCE).unwrap().result {
@@ -115,9 +114,7 @@ impl Load<'_> {
     }
 
     fn wait_for_answers(&self, left: u64) {
-        eventually(2 * PATIENCE, "answers", || {
-            (self.in_progress.load(Ordering::SeqCst) <= left).then_some(())
-        });
+        eventually(2 * PATIENCE, "answers", || (self.in_progress.load(Ordering::SeqCst) <= left).then_some(()));
     }
 
     fn submit(&self, pops: &mut usize) {
@@ -133,9 +130,7 @@ impl Load<'_> {
             match (item, done.result) {
                 (Some(item), Ok(Answer::Pushed)) => ledger.pushed(item),
                 (None, Ok(Answer::Item(item))) => ledger.popped(item, submitted),
-                (_, other) => ledger
-                    .wrong
-                    .push(format!("{:?} was answered with {other:?}", done.operation)),
+                (_, other) => ledger.wrong.push(format!("{:?} was answered with {other:?}", done.operation)),
             }
             in_progress.fetch_sub(1, Ordering::SeqCst);
         });
@@ -144,10 +139,7 @@ impl Load<'_> {
     /// Sends a push to one node after the other, always with the same key, until one acknowledges it.
     fn post(&self, connections: &mut BTreeMap<NodeId, Connection>, first: usize, item: i64) {
         let Deployment { config, authority } = self.deployment;
-        let (path, body) = (
-            format!("/v1/queues/{}/items", self.qid.0),
-            format!("{{\"items\": [{item}]}}"),
-        );
+        let (path, body) = (format!("/v1/queues/{}/items", self.qid.0), format!("{{\"items\": [{item}]}}"));
         let mut nodes = config.nodes.iter().cycle().skip(first);
         eventually(PATIENCE, "an answer over HTTPS", || {
             let id = nodes.next()?.id;

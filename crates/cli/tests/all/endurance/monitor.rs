@@ -61,12 +61,7 @@ pub(super) fn watch(supervisor: &Supervisor<'_>, load: &Load<'_>, is_over: &Atom
 
 /// Returns the largest value in each third of the samples.
 pub(super) fn peaks(samples: &[u64]) -> [u64; 3] {
-    [0, 1, 2].map(|third| {
-        *samples[samples.len() * third / 3..samples.len() * (third + 1) / 3]
-            .iter()
-            .max()
-            .unwrap()
-    })
+    [0, 1, 2].map(|third| *samples[samples.len() * third / 3..samples.len() * (third + 1) / 3].iter().max().unwrap())
 }
 
 fn mebibytes(process: u32) -> Option<u64> {

@@ -9,11 +9,7 @@ struct Log(FtQueue, u64);
 
 impl Log {
     fn new(sessions_max: usize, keys_max: usize) -> Log {
-        let mut machine = FtQueue::with_limits(Limits {
-            sessions_max,
-            keys_max,
-            ..Limits::default()
-        });
+        let mut machine = FtQueue::with_limits(Limits { sessions_max, keys_max, ..Limits::default() });
         machine.create(Label(7)).unwrap();
         Log(machine, 0)
     }
@@ -25,40 +21,17 @@ impl Log {
             Output::SessionOpened(session) => session,
             refused => return refused,
         };
-        let (sequence, write) = (
-            Sequence(1),
-            Write::Push {
-                qid: QueueId(qid),
-                item: 42,
-            },
-        );
-        self.0.apply(
-            self.1,
-            &Command::Write {
-                session,
-                sequence,
-                write,
-            },
-        )
+        let (sequence, write) = (Sequence(1), Write::Push { qid: QueueId(qid), item: 42 });
+        self.0.apply(self.1, &Command::Write { session, sequence, write })
     }
 
     fn push(&mut self, key: u64, elapsed_ms: u32) -> Output {
-        self.push_after(
-            &Command::OpenKeyedSession {
-                nonce: key,
-                key,
-                elapsed_ms,
-            },
-            1,
-        )
+        self.push_after(&Command::OpenKeyedSession { nonce: key, key, elapsed_ms }, 1)
     }
 
     fn restart_from_snapshot(&mut self) {
         let restored: FtQueue = postcard::from_bytes(&postcard::to_vec(&self.0).unwrap()).unwrap();
-        let restored = FtQueue {
-            limits: self.0.limits,
-            ..restored
-        };
+        let restored = FtQueue { limits: self.0.limits, ..restored };
         assert_eq!(restored, self.0);
         self.0 = restored;
     }
@@ -94,15 +67,8 @@ fn new_keys_are_refused_until_old_ones_may_expire() {
 #[test]
 fn a_key_belongs_to_the_first_write_that_changes_the_queues() {
     let mut log = Log::new(9, 9);
-    let open = |nonce| Command::OpenKeyedSession {
-        nonce,
-        key: 5,
-        elapsed_ms: 0,
-    };
-    assert_eq!(
-        log.push_after(&open(1), 9),
-        Output::Answered(Err(QueueError::NoSuchQueue))
-    );
+    let open = |nonce| Command::OpenKeyedSession { nonce, key: 5, elapsed_ms: 0 };
+    assert_eq!(log.push_after(&open(1), 9), Output::Answered(Err(QueueError::NoSuchQueue)));
     assert_eq!(log.push_after(&open(2), 1), PUSHED);
     log.restart_from_snapshot();
     assert_eq!(log.push_after(&open(3), 1), Output::KeyReused);

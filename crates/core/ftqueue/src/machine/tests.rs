@@ -4,13 +4,7 @@ use super::*;
 use crate::{Items, Sequence};
 
 /// Limits that a short run reaches.
-const TIGHT: Limits = Limits {
-    queues_max: 3,
-    queue_items_max: 4,
-    items_max: 7,
-    sessions_max: 3,
-    keys_max: 3,
-};
+const TIGHT: Limits = Limits { queues_max: 3, queue_items_max: 4, items_max: 7, sessions_max: 3, keys_max: 3 };
 
 /// A second, simpler implementation of the machine: lists that are searched completely, and that forget nothing.
 struct Model {
@@ -36,11 +30,7 @@ impl Model {
             | Command::AdmitDisk { .. } => {
                 unreachable!("it has tests of its own")
             }
-            Command::Write {
-                session,
-                sequence,
-                write,
-            } => (session, sequence, write),
+            Command::Write { session, sequence, write } => (session, sequence, write),
         };
         let Some(position) = self.sessions.iter().position(|session| session.id == id) else {
             return Output::SessionExpired;
@@ -51,9 +41,7 @@ impl Model {
             return Output::Answered(self.sessions[position].answers[answered as usize - 1]);
         }
         if sequence.0 != answered + 1 {
-            return Output::OutOfSequence {
-                next: Sequence(answered + 1),
-            };
+            return Output::OutOfSequence { next: Sequence(answered + 1) };
         }
         let answer = self.write(write);
         self.sessions[position].answers.push(answer);
@@ -65,11 +53,7 @@ impl Model {
             same.last_used = id.index;
             return Output::SessionOpened(same.id);
         }
-        self.sessions.push(ModelSession {
-            id,
-            last_used: id.index,
-            answers: Vec::new(),
-        });
+        self.sessions.push(ModelSession { id, last_used: id.index, answers: Vec::new() });
         if self.sessions.len() > self.limits.sessions_max {
             self.sessions.sort_by_key(|session| session.last_used);
             self.sessions.remove(0);
@@ -85,9 +69,7 @@ impl Model {
                     return Err(QueueError::LabelOutOfRange);
                 }
                 if let Some(position) = self.queues.iter().position(|(other, _)| *other == label) {
-                    return Err(QueueError::LabelTaken {
-                        qid: QueueId(position as u64 + 1),
-                    });
+                    return Err(QueueError::LabelTaken { qid: QueueId(position as u64 + 1) });
                 }
                 if self.queues.len() == self.limits.queues_max {
                     return Err(QueueError::Full);
@@ -98,10 +80,7 @@ impl Model {
             // Push one item after the other, and restore the old state if one does not fit.
             Write::PushAll { qid, items } => {
                 let before = self.queues.clone();
-                let mut pushed = items
-                    .as_slice()
-                    .iter()
-                    .map(|item| self.write(Write::Push { qid, item: *item }));
+                let mut pushed = items.as_slice().iter().map(|item| self.write(Write::Push { qid, item: *item }));
                 let answer = pushed.find(Result::is_err).unwrap_or(Ok(Answer::Pushed));
                 drop(pushed);
                 if answer.is_err() {
@@ -110,11 +89,7 @@ impl Model {
                 answer
             }
             Write::Push { qid, item } => {
-                let Limits {
-                    queue_items_max,
-                    items_max,
-                    ..
-                } = self.limits;
+                let Limits { queue_items_max, items_max, .. } = self.limits;
                 let items = self.items(qid)?;
                 if items.len() == queue_items_max || held == items_max {
                     return Err(QueueError::Full);
@@ -124,11 +99,7 @@ impl Model {
             }
             Write::Pop { qid } => {
                 let items = self.items(qid)?;
-                if items.is_empty() {
-                    Err(QueueError::Empty)
-                } else {
-                    Ok(Answer::Item(items.remove(0)))
-                }
+                if items.is_empty() { Err(QueueError::Empty) } else { Ok(Answer::Item(items.remove(0))) }
             }
         }
     }
@@ -142,21 +113,13 @@ impl Model {
                 Some(position) => Ok(Answer::Qid(QueueId(position as u64 + 1))),
                 None => Err(QueueError::NoSuchLabel),
             },
-            Read::Top { qid } => self
-                .items(qid)?
-                .first()
-                .map(|item| Answer::Item(*item))
-                .ok_or(QueueError::Empty),
+            Read::Top { qid } => self.items(qid)?.first().map(|item| Answer::Item(*item)).ok_or(QueueError::Empty),
             Read::Qsize { qid } => Ok(Answer::Size(self.items(qid)?.len() as u64)),
         }
     }
 
     fn items(&mut self, QueueId(qid): QueueId) -> Result<&mut Vec<i64>, QueueError> {
-        let queue = if qid == 0 {
-            None
-        } else {
-            self.queues.get_mut(qid as usize - 1)
-        };
+        let queue = if qid == 0 { None } else { self.queues.get_mut(qid as usize - 1) };
         queue.map(|(_, items)| items).ok_or(QueueError::NoSuchQueue)
     }
 }
@@ -229,34 +192,16 @@ struct Both {
 
 impl Both {
     fn new() -> Both {
-        let model = Model {
-            limits: TIGHT,
-            queues: Vec::new(),
-            sessions: Vec::new(),
-        };
-        Both {
-            machine: FtQueue::with_limits(TIGHT),
-            model,
-            index: 0,
-            opened: Vec::new(),
-        }
+        let model = Model { limits: TIGHT, queues: Vec::new(), sessions: Vec::new() };
+        Both { machine: FtQueue::with_limits(TIGHT), model, index: 0, opened: Vec::new() }
     }
 
     fn command(&self, step: &Step) -> Command {
-        let Step::Write {
-            opened,
-            sequence,
-            write,
-        } = step.clone()
-        else {
+        let Step::Write { opened, sequence, write } = step.clone() else {
             // Some nonces repeat, as if the client had sent the command again.
             return Command::OpenSession { nonce: self.index / 3 };
         };
-        let session = self
-            .opened
-            .get(opened)
-            .copied()
-            .unwrap_or(SessionId { index: 0, nonce: 0 });
+        let session = self.opened.get(opened).copied().unwrap_or(SessionId { index: 0, nonce: 0 });
         let known = self.model.sessions.iter().find(|known| known.id == session);
         let answered = known.map_or(0, |known| known.answers.len() as u64);
         let sequence = Sequence(match sequence {
@@ -264,19 +209,12 @@ impl Both {
             Aim::Again => answered,
             Aim::Any(sequence) => sequence,
         });
-        Command::Write {
-            session,
-            sequence,
-            write,
-        }
+        Command::Write { session, sequence, write }
     }
 
     fn apply(&mut self, gap: u64, command: &Command) -> (Output, Output) {
         self.index += gap;
-        let outputs = (
-            self.machine.apply(self.index, command),
-            self.model.apply(self.index, command),
-        );
+        let outputs = (self.machine.apply(self.index, command), self.model.apply(self.index, command));
         if let Output::SessionOpened(session) = outputs.0 {
             self.opened.insert(0, session);
         }
@@ -285,11 +223,8 @@ impl Both {
 
     /// Returns the contents of the machine, and those of the model.
     fn contents(&self) -> [Contents; 2] {
-        let queues = self
-            .machine
-            .queues()
-            .map(|queue| (queue.label.0, queue.items.iter().copied().collect()))
-            .collect();
+        let queues =
+            self.machine.queues().map(|queue| (queue.label.0, queue.items.iter().copied().collect())).collect();
         let held = self.model.queues.iter().map(|(_, items)| items.len()).sum();
         [
             (queues, self.machine.item_count(), self.machine.session_count()),
@@ -302,10 +237,7 @@ impl Both {
 fn through_bytes(machine: &FtQueue) -> FtQueue {
     let bytes = postcard::to_vec(machine).expect("a machine can be written");
     let restored: FtQueue = postcard::from_bytes(&bytes).expect("what was written can be read");
-    FtQueue {
-        limits: machine.limits,
-        ..restored
-    }
+    FtQueue { limits: machine.limits, ..restored }
 }
 
 proptest! {
@@ -370,29 +302,18 @@ impl Writer {
     fn new() -> Writer {
         let mut machine = FtQueue::default();
         machine.apply(1, &Command::OpenSession { nonce: 0 });
-        Writer {
-            machine,
-            session: SessionId { index: 1, nonce: 0 },
-            index: 1,
-        }
+        Writer { machine, session: SessionId { index: 1, nonce: 0 }, index: 1 }
     }
 
     fn write(&mut self, sequence: u64, write: Write) -> Output {
         self.index += 1;
-        let command = Command::Write {
-            session: self.session,
-            sequence: Sequence(sequence),
-            write,
-        };
+        let command = Command::Write { session: self.session, sequence: Sequence(sequence), write };
         self.machine.apply(self.index, &command)
     }
 }
 
 const CREATE: Write = Write::CreateQueue { label: Label(7) };
-const PUSH: Write = Write::Push {
-    qid: QueueId(1),
-    item: 42,
-};
+const PUSH: Write = Write::Push { qid: QueueId(1), item: 42 };
 
 #[test]
 fn a_repeated_write_gets_the_same_answer_and_is_not_applied_again() {
@@ -414,10 +335,7 @@ fn an_error_is_remembered_like_any_answer() {
     assert_eq!(writer.write(1, PUSH), Output::Answered(Err(QueueError::NoSuchQueue)));
     assert_eq!(writer.write(2, CREATE), Output::Answered(Ok(Answer::Qid(QueueId(1)))));
     assert_eq!(writer.write(2, CREATE), Output::Answered(Ok(Answer::Qid(QueueId(1)))));
-    assert_eq!(
-        writer.write(3, CREATE),
-        Output::Answered(Err(QueueError::LabelTaken { qid: QueueId(1) }))
-    );
+    assert_eq!(writer.write(3, CREATE), Output::Answered(Err(QueueError::LabelTaken { qid: QueueId(1) })));
 }
 
 /// A rollback has undone the command that opened a session. Another client's session then gets the same index.
@@ -437,10 +355,7 @@ fn an_undone_session_is_not_confused_with_a_new_one_at_its_index() {
     let digest = machine.digest();
     assert_eq!(machine.apply(3, &push(old, 1, 20)), Output::SessionExpired);
     assert_eq!(machine.digest(), digest, "it does not count as use of the new session");
-    assert_eq!(
-        machine.apply(4, &push(new, 1, 10)),
-        Output::Answered(Ok(Answer::Pushed))
-    );
+    assert_eq!(machine.apply(4, &push(new, 1, 10)), Output::Answered(Ok(Answer::Pushed)));
     assert_eq!(
         machine.apply(5, &push(old, 1, 20)),
         Output::SessionExpired,
@@ -460,10 +375,7 @@ fn the_least_recently_used_session_expires() {
         );
     }
     let write = |session, sequence| Command::Write {
-        session: SessionId {
-            index: session,
-            nonce: session,
-        },
+        session: SessionId { index: session, nonce: session },
         sequence: Sequence(sequence),
         write: Write::Pop { qid: QueueId(1) },
     };
@@ -472,16 +384,8 @@ fn the_least_recently_used_session_expires() {
     machine.apply(max + 2, &Command::OpenSession { nonce: max + 2 });
     assert_eq!(machine.session_count(), SESSIONS_MAX);
     assert_eq!(machine.apply(max + 3, &write(1, 1)), answered, "it was used");
-    assert_eq!(
-        machine.apply(max + 4, &write(2, 1)),
-        Output::SessionExpired,
-        "it was not"
-    );
-    assert_eq!(
-        machine.apply(max + 5, &write(u64::MAX, 1)),
-        Output::SessionExpired,
-        "it never was"
-    );
+    assert_eq!(machine.apply(max + 4, &write(2, 1)), Output::SessionExpired, "it was not");
+    assert_eq!(machine.apply(max + 5, &write(u64::MAX, 1)), Output::SessionExpired, "it never was");
 }
 
 /// Writes without a session.
@@ -521,10 +425,7 @@ fn queues_and_items_are_limited_as_documented() {
             assert_eq!(machine.apply(1, &Command::RaiseQueueLimit), Output::QueueLimitRaised);
             assert_ne!(machine.digest(), before);
         }
-        assert_eq!(
-            machine.create(Label(label as i64)),
-            Ok(Answer::Qid(QueueId(label as u64 + 1)))
-        );
+        assert_eq!(machine.create(Label(label as i64)), Ok(Answer::Qid(QueueId(label as u64 + 1))));
     }
     assert_eq!(machine.create(Label(QUEUES_MAX as i64)), Err(QueueError::Full));
     for item in 0..QUEUE_ITEMS_MAX {
@@ -544,19 +445,9 @@ fn queues_and_items_are_limited_as_documented() {
 #[test]
 fn impossible_contents_are_not_deserialized() {
     let read = |queues: &[(i64, &[i64])], sessions: &[u64]| {
-        let queues = queues
-            .iter()
-            .map(|(label, items)| (Label(*label), items.to_vec()))
-            .collect::<Vec<_>>();
-        let session = Session {
-            last_used: 1,
-            last: None,
-            key: None,
-        };
-        let sessions = sessions
-            .iter()
-            .map(|id| (SessionId { index: *id, nonce: 5 }, session))
-            .collect::<Vec<_>>();
+        let queues = queues.iter().map(|(label, items)| (Label(*label), items.to_vec())).collect::<Vec<_>>();
+        let session = Session { last_used: 1, last: None, key: None };
+        let sessions = sessions.iter().map(|id| (SessionId { index: *id, nonce: 5 }, session)).collect::<Vec<_>>();
         let bytes = postcard::to_vec(&(queues, sessions)).expect("plain data");
         postcard::from_bytes::<FtQueue>(&bytes).is_ok()
     };
@@ -565,15 +456,9 @@ fn impossible_contents_are_not_deserialized() {
     assert!(!read(&[(1, &[]), (1, &[])], &[]), "one label twice");
     assert!(!read(&[(-2, &[])], &[]), "a label out of range");
     assert!(read(&[(-1, &[]), (1, &[])], &[]), "the mark of the raised limit");
-    assert!(
-        !read(&[(1, &[]), (-1, &[])], &[]) && !read(&[(-1, &[5])], &[]),
-        "no mark"
-    );
+    assert!(!read(&[(1, &[]), (-1, &[])], &[]) && !read(&[(-1, &[5])], &[]), "no mark");
     assert!(!read(&[(1, &vec![0; QUEUE_ITEMS_MAX + 1])], &[]), "a queue too full");
-    assert!(
-        !read(&[], &[3, 3]) && !read(&[], &[3, 1]),
-        "sessions twice or out of order"
-    );
+    assert!(!read(&[], &[3, 3]) && !read(&[], &[3, 1]), "sessions twice or out of order");
     assert!(read(&[], &too_many[1..]) && !read(&[], &too_many), "too many sessions");
 }
 
@@ -583,11 +468,7 @@ fn queue_ids_count_from_1_in_the_order_of_creation() {
     machine.apply(1, &Command::OpenSession { nonce: 0 });
     for (sequence, label) in [(1, 30), (2, 10), (3, 20)] {
         let write = Write::CreateQueue { label: Label(label) };
-        let command = Command::Write {
-            session: SessionId { index: 1, nonce: 0 },
-            sequence: Sequence(sequence),
-            write,
-        };
+        let command = Command::Write { session: SessionId { index: 1, nonce: 0 }, sequence: Sequence(sequence), write };
         machine.apply(sequence + 1, &command);
     }
     let queues: Vec<_> = machine.queues().map(|queue| (queue.qid.0, queue.label.0)).collect();
@@ -602,11 +483,7 @@ fn digests_are_the_same_in_every_build() {
     let mut sequence = 0;
     let mut write = |machine: &mut FtQueue, write| {
         sequence += 1;
-        let command = Command::Write {
-            session: SessionId { index: 1, nonce: 9 },
-            sequence: Sequence(sequence),
-            write,
-        };
+        let command = Command::Write { session: SessionId { index: 1, nonce: 9 }, sequence: Sequence(sequence), write };
         machine.apply(sequence + 1, &command);
         machine.digest()
     };

@@ -22,10 +22,7 @@ fn case_spaces_and_leading_zeros_do_not_matter() {
     check("push 1 +7", "push 1 7");
     check("CREATE_QUEUE 0007", "create_queue 7");
     check("create_queue 4294967295", "create_queue 4294967295");
-    check(
-        "push 18446744073709551615 -9223372036854775808",
-        "push 18446744073709551615 -9223372036854775808",
-    );
+    check("push 18446744073709551615 -9223372036854775808", "push 18446744073709551615 -9223372036854775808");
 }
 
 #[test]
@@ -41,63 +38,27 @@ fn every_example_is_valid() {
 
 #[test]
 fn an_unknown_operation_gets_a_suggestion() {
-    check(
-        "psuh 1 42",
-        "error: there is no operation \"psuh\"; did you mean “push QID ITEM…”?",
-    );
-    check(
-        "create 7",
-        "error: there is no operation \"create\"; did you mean “create_queue LABEL”?",
-    );
-    check(
-        "createqueue 7",
-        "error: there is no operation \"createqueue\"; did you mean “create_queue LABEL”?",
-    );
-    check(
-        "CREATE-QUEUE 7",
-        "error: there is no operation \"CREATE-QUEUE\"; did you mean “create_queue LABEL”?",
-    );
-    check(
-        "size 1",
-        "error: there is no operation \"size\"; did you mean “qsize QID”?",
-    );
-    check(
-        "get 1",
-        "error: there is no operation \"get\"; did you mean “get_qid LABEL”?",
-    );
-    check(
-        "push(1, 42)",
-        "error: there is no operation \"push(1,\"; did you mean “push QID ITEM…”?",
-    );
-    check(
-        "popp 1",
-        "error: there is no operation \"popp\"; did you mean “pop QID”?",
-    );
+    check("psuh 1 42", "error: there is no operation \"psuh\"; did you mean “push QID ITEM…”?");
+    check("create 7", "error: there is no operation \"create\"; did you mean “create_queue LABEL”?");
+    check("createqueue 7", "error: there is no operation \"createqueue\"; did you mean “create_queue LABEL”?");
+    check("CREATE-QUEUE 7", "error: there is no operation \"CREATE-QUEUE\"; did you mean “create_queue LABEL”?");
+    check("size 1", "error: there is no operation \"size\"; did you mean “qsize QID”?");
+    check("get 1", "error: there is no operation \"get\"; did you mean “get_qid LABEL”?");
+    check("push(1, 42)", "error: there is no operation \"push(1,\"; did you mean “push QID ITEM…”?");
+    check("popp 1", "error: there is no operation \"popp\"; did you mean “pop QID”?");
     let names = "the operations are create_queue, get_qid, push, pop, top and qsize";
     check("hello", &format!("error: there is no operation \"hello\"; {names}"));
     check("q", &format!("error: there is no operation \"q\"; {names}"));
     check("42", &format!("error: there is no operation \"42\"; {names}"));
-    check(
-        "\u{1b}[31m",
-        &format!("error: there is no operation \"\\u{{1b}}[31m\"; {names}"),
-    );
+    check("\u{1b}[31m", &format!("error: there is no operation \"\\u{{1b}}[31m\"; {names}"));
 }
 
 #[test]
 fn missing_and_extra_arguments_get_the_usage() {
     check("push", "error: QID is missing: push QID ITEM…, for example “push 1 42”");
-    check(
-        "push 1",
-        "error: ITEM is missing: push QID ITEM…, for example “push 1 42”",
-    );
-    check(
-        "create_queue",
-        "error: LABEL is missing: create_queue LABEL, for example “create_queue 7”",
-    );
-    check(
-        "pop 1 2",
-        "error: \"2\" is one word too many: pop QID, for example “pop 1”",
-    );
+    check("push 1", "error: ITEM is missing: push QID ITEM…, for example “push 1 42”");
+    check("create_queue", "error: LABEL is missing: create_queue LABEL, for example “create_queue 7”");
+    check("pop 1 2", "error: \"2\" is one word too many: pop QID, for example “pop 1”");
     check("push 1 42 43 -44", "push 1 42 43 -44");
     let most = format!("push 1{}", " 5".repeat(ITEMS_AT_ONCE_MAX));
     check(&most, &most);
@@ -106,43 +67,16 @@ fn missing_and_extra_arguments_get_the_usage() {
 
 #[test]
 fn invalid_numbers_and_numbers_out_of_range_have_different_errors() {
-    check(
-        "push 1 x",
-        "error: ITEM must be a whole number, not \"x\": push QID ITEM…, for example “push 1 42”",
-    );
-    check(
-        "push 1 4.5",
-        "error: ITEM must be a whole number, not \"4.5\": push QID ITEM…, for example “push 1 42”",
-    );
-    check(
-        "push one 4",
-        "error: QID must be a whole number, not \"one\": push QID ITEM…, for example “push 1 42”",
-    );
-    check(
-        "pop -",
-        "error: QID must be a whole number, not \"-\": pop QID, for example “pop 1”",
-    );
+    check("push 1 x", "error: ITEM must be a whole number, not \"x\": push QID ITEM…, for example “push 1 42”");
+    check("push 1 4.5", "error: ITEM must be a whole number, not \"4.5\": push QID ITEM…, for example “push 1 42”");
+    check("push one 4", "error: QID must be a whole number, not \"one\": push QID ITEM…, for example “push 1 42”");
+    check("pop -", "error: QID must be a whole number, not \"-\": pop QID, for example “pop 1”");
     let items = "items go from -9223372036854775808 to 9223372036854775807";
-    check(
-        "push 1 9223372036854775808",
-        &format!("error: 9223372036854775808 is out of range: {items}"),
-    );
-    check(
-        "push 1 -9223372036854775809",
-        &format!("error: -9223372036854775809 is out of range: {items}"),
-    );
-    check(
-        "pop -1",
-        "error: -1 is out of range: queue ids go from 1 to 18446744073709551615",
-    );
-    check(
-        "get_qid 4294967296",
-        "error: 4294967296 is out of range: labels go from 0 to 4294967295",
-    );
-    check(
-        "create_queue -1",
-        "error: -1 is out of range: labels go from 0 to 4294967295",
-    );
+    check("push 1 9223372036854775808", &format!("error: 9223372036854775808 is out of range: {items}"));
+    check("push 1 -9223372036854775809", &format!("error: -9223372036854775809 is out of range: {items}"));
+    check("pop -1", "error: -1 is out of range: queue ids go from 1 to 18446744073709551615");
+    check("get_qid 4294967296", "error: 4294967296 is out of range: labels go from 0 to 4294967295");
+    check("create_queue -1", "error: -1 is out of range: labels go from 0 to 4294967295");
     check(
         "create_queue 99999999999999999999",
         "error: 99999999999999999999 is out of range: labels go from 0 to 4294967295",
@@ -152,12 +86,7 @@ fn invalid_numbers_and_numbers_out_of_range_have_different_errors() {
 #[test]
 fn an_error_shortens_a_long_word() {
     let word = "7x".repeat(5_000);
-    for line in [
-        word.clone(),
-        format!("pop {word}"),
-        format!("pop 1 {word}"),
-        format!("pop {}", "7".repeat(9_000)),
-    ] {
+    for line in [word.clone(), format!("pop {word}"), format!("pop 1 {word}"), format!("pop {}", "7".repeat(9_000))] {
         let error = parsed(&line);
         assert!(error.contains("7…") && error.len() < 200, "{error}");
     }
@@ -170,10 +99,7 @@ fn an_empty_line_and_one_over_the_limit_are_refused() {
     check(" \t ", &format!("error: the line is empty: type one of {names}"));
     let longest = format!("{:1$}", "pop 1", COMMAND_BYTES_MAX);
     check(&longest, "pop 1");
-    check(
-        &(longest + " "),
-        "error: the line has 24577 bytes; a command has at most 24576",
-    );
+    check(&(longest + " "), "error: the line has 24577 bytes; a command has at most 24576");
 }
 
 fn operation() -> impl Strategy<Value = Operation> {

@@ -6,10 +6,7 @@ use proptest::prelude::*;
 use super::*;
 
 const MS: u64 = 1_000;
-const PUSH: Operation = Operation::Write(Write::Push {
-    qid: QueueId(1),
-    item: 42,
-});
+const PUSH: Operation = Operation::Write(Write::Push { qid: QueueId(1), item: 42 });
 const TOP: Operation = Operation::Read(Read::Top { qid: QueueId(1) });
 
 fn members(count: u8) -> Vec<NodeId> {
@@ -28,10 +25,7 @@ struct Script {
 
 impl Script {
     fn new() -> Script {
-        Script {
-            client: Client::new(2, 77, members(3)),
-            now: Instant(0),
-        }
+        Script { client: Client::new(2, 77, members(3)), now: Instant(0) }
     }
 
     /// Creates a client with a session, which has just sent this operation to Node 1.
@@ -79,15 +73,8 @@ fn session(index: u64) -> SessionId {
 }
 
 fn push_of(session: u64, sequence: u64) -> Request {
-    let write = Write::Push {
-        qid: QueueId(1),
-        item: 42,
-    };
-    Request::Write {
-        session: self::session(session),
-        sequence: Sequence(sequence),
-        write,
-    }
+    let write = Write::Push { qid: QueueId(1), item: 42 };
+    Request::Write { session: self::session(session), sequence: Sequence(sequence), write }
 }
 
 /// Returns the nonce of the session that the client requests now.
@@ -117,15 +104,8 @@ fn every_session_request_has_its_own_nonce() {
         (request, body)
     };
     let (anew, again) = (first_request(78), first_request(77));
-    assert_ne!(
-        anew.0, again.0,
-        "a restarted client must not accept replies to its predecessor"
-    );
-    assert_eq!(
-        again.1,
-        Request::OpenSession { nonce: nonces[0] },
-        "the seed determines the nonce"
-    );
+    assert_ne!(anew.0, again.0, "a restarted client must not accept replies to its predecessor");
+    assert_eq!(again.1, Request::OpenSession { nonce: nonces[0] }, "the seed determines the nonce");
     nonces.extend(match anew.1 {
         Request::OpenSession { nonce } => Some(nonce),
         _ => None,
@@ -143,14 +123,10 @@ fn the_first_write_opens_a_session_that_is_not_counted_as_a_try() {
     assert_eq!(script.client.submit(script.now, PUSH), Err(Busy));
     let (node, request, body) = script.sent();
     assert_matches!((node, body), (NodeId(1), Request::OpenSession { .. }));
-    script
-        .client
-        .receive(at_ms(12), node, request, Reply::SessionOpened(session(5)));
+    script.client.receive(at_ms(12), node, request, Reply::SessionOpened(session(5)));
     let (node, request, body) = script.sent();
     assert_eq!((node, body), (NodeId(1), push_of(5, 1)));
-    script
-        .client
-        .receive(at_ms(14), node, request, Reply::Answered(Ok(Answer::Pushed)));
+    script.client.receive(at_ms(14), node, request, Reply::Answered(Ok(Answer::Pushed)));
     let done = OperationResult {
         operation: PUSH,
         result: Ok(Answer::Pushed),
@@ -160,10 +136,7 @@ fn the_first_write_opens_a_session_that_is_not_counted_as_a_try() {
         returned: at_ms(14),
     };
     assert_eq!(script.client.take_result(), Some(done));
-    assert_eq!(
-        (script.client.take_result(), script.client.deadline()),
-        (None, Instant::NEVER)
-    );
+    assert_eq!((script.client.take_result(), script.client.deadline()), (None, Instant::NEVER));
     script.submit(PUSH);
     assert_eq!(script.sent().2, push_of(5, 2));
 }
@@ -180,12 +153,8 @@ fn a_read_needs_no_session() {
 fn a_hint_is_followed_at_once() {
     let mut script = Script::new();
     script.submit(TOP);
-    script.reply(Reply::NotLeader {
-        leader: Some(NodeId(3)),
-    });
-    script.reply(Reply::Lost {
-        leader: Some(NodeId(2)),
-    });
+    script.reply(Reply::NotLeader { leader: Some(NodeId(3)) });
+    script.reply(Reply::Lost { leader: Some(NodeId(2)) });
     assert_eq!(script.client.leader(), Some(NodeId(2)));
     script.reply(Reply::Answered(Ok(Answer::Item(1))));
     let done = script.client.take_result().expect("done");
@@ -214,9 +183,7 @@ fn a_client_pauses_when_two_nodes_name_each_other_as_leader() {
         asked += 1;
         assert!(asked < 10, "{asked} requests without a pause");
         let leader = Some(NodeId(if node == NodeId(1) { 2 } else { 1 }));
-        script
-            .client
-            .receive(script.now, node, request, Reply::NotLeader { leader });
+        script.client.receive(script.now, node, request, Reply::NotLeader { leader });
     }
     assert!(script.client.deadline() > script.now);
 }
@@ -251,13 +218,9 @@ fn without_an_answer_the_write_goes_to_another_node_with_a_longer_timeout() {
 fn a_reply_that_comes_late_or_from_elsewhere_is_ignored() {
     let mut script = Script::with_session(PUSH);
     let (node, request, _) = script.sent();
-    script
-        .client
-        .receive(script.now, NodeId(3), request, Reply::Answered(Ok(Answer::Pushed)));
+    script.client.receive(script.now, NodeId(3), request, Reply::Answered(Ok(Answer::Pushed)));
     script.sleep();
-    script
-        .client
-        .receive(script.now, node, request, Reply::Answered(Ok(Answer::Pushed)));
+    script.client.receive(script.now, node, request, Reply::Answered(Ok(Answer::Pushed)));
     assert_eq!(script.client.take_result(), None);
     script.reply(Reply::Answered(Err(QueueError::Full)));
     assert_eq!(script.result(), Err(Failure::Queue(QueueError::Full)));
@@ -268,10 +231,7 @@ fn the_pause_before_asking_a_busy_node_grows() {
     let mut script = Script::with_session(PUSH);
     for pause_ms in [50, 100, 200, 400, 800, 800] {
         script.reply(Reply::Busy);
-        assert_eq!(
-            script.client.deadline().since(script.now),
-            Duration::from_millis(pause_ms)
-        );
+        assert_eq!(script.client.deadline().since(script.now), Duration::from_millis(pause_ms));
         script.sleep();
     }
     assert_eq!(script.sent().0, NodeId(1));
@@ -289,14 +249,9 @@ fn after_a_crash_the_write_goes_to_another_node_at_once() {
 #[test]
 fn a_client_waits_while_every_node_is_down() {
     let mut script = Script::new();
-    members(3)
-        .into_iter()
-        .for_each(|node| script.client.node_down(script.now, node));
+    members(3).into_iter().for_each(|node| script.client.node_down(script.now, node));
     script.submit(TOP);
-    assert_eq!(
-        (script.client.take_requests(), script.client.deadline()),
-        (vec![], Instant::NEVER)
-    );
+    assert_eq!((script.client.take_requests(), script.client.deadline()), (vec![], Instant::NEVER));
     script.client.node_up(at_ms(9), NodeId(3));
     assert_eq!(script.sent().0, NodeId(3));
 }
@@ -317,9 +272,7 @@ fn a_new_leader_gets_the_request_at_once_and_an_outdated_one_does_not() {
 #[test]
 fn an_expired_session_is_replaced_if_nothing_can_have_been_applied() {
     let mut script = Script::with_session(PUSH);
-    script.reply(Reply::NotLeader {
-        leader: Some(NodeId(2)),
-    });
+    script.reply(Reply::NotLeader { leader: Some(NodeId(2)) });
     script.reply(Reply::SessionExpired);
     assert_matches!(script.sent().2, Request::OpenSession { .. });
 }
@@ -327,11 +280,7 @@ fn an_expired_session_is_replaced_if_nothing_can_have_been_applied() {
 #[test]
 fn an_expired_session_leaves_the_outcome_unknown_if_something_may_have_been_applied() {
     let may_be_applied: [fn(&mut Script); 4] = [
-        |script| {
-            script.reply(Reply::Lost {
-                leader: Some(NodeId(2)),
-            })
-        },
+        |script| script.reply(Reply::Lost { leader: Some(NodeId(2)) }),
         |script| {
             script.sent();
             script.sleep();
@@ -390,16 +339,9 @@ fn an_operation_without_a_possible_effect_is_cancelled() {
 fn impossible_replies_are_ignored() {
     let mut script = Script::with_session(PUSH);
     let (node, request, _) = script.sent();
-    script
-        .client
-        .receive(script.now, node, request, Reply::SessionOpened(session(6)));
-    assert_eq!(
-        (script.client.take_result(), script.client.take_requests()),
-        (None, vec![])
-    );
-    script
-        .client
-        .receive(script.now, node, request, Reply::Answered(Ok(Answer::Pushed)));
+    script.client.receive(script.now, node, request, Reply::SessionOpened(session(6)));
+    assert_eq!((script.client.take_result(), script.client.take_requests()), (None, vec![]));
+    script.client.receive(script.now, node, request, Reply::Answered(Ok(Answer::Pushed)));
     assert_eq!(script.result(), Ok(Answer::Pushed));
 }
 
@@ -410,17 +352,9 @@ fn clients_with_different_numbers_never_use_the_same_request_id() {
         client.submit(Instant(0), TOP).expect("idle");
         client.take_requests()[0].1
     };
-    assert_eq!(
-        first(0).0 ^ first(1).0,
-        1 << REQUEST_NUMBER_BITS,
-        "with the same seed, only their numbers differ"
-    );
+    assert_eq!(first(0).0 ^ first(1).0, 1 << REQUEST_NUMBER_BITS, "with the same seed, only their numbers differ");
     let last = RequestId((8 << REQUEST_NUMBER_BITS) | ((1 << REQUEST_NUMBER_BITS) - 1));
-    assert_eq!(
-        id_after(last),
-        RequestId(8 << REQUEST_NUMBER_BITS),
-        "even after very many requests"
-    );
+    assert_eq!(id_after(last), RequestId(8 << REQUEST_NUMBER_BITS), "even after very many requests");
     assert_eq!(first(u16::MAX).0 >> REQUEST_NUMBER_BITS, u64::from(u16::MAX));
 }
 
@@ -438,31 +372,15 @@ struct ClusterModel {
 
 #[derive(Clone, Debug)]
 enum Event {
-    Deliver {
-        request: usize,
-        hint: Option<u8>,
-        busy: bool,
-    },
+    Deliver { request: usize, hint: Option<u8>, busy: bool },
     LoseRequest(usize),
-    Commit {
-        taken: usize,
-        reply: bool,
-    },
-    Overwrite {
-        taken: usize,
-        reply: bool,
-    },
-    Reply {
-        reply: usize,
-        again: bool,
-    },
+    Commit { taken: usize, reply: bool },
+    Overwrite { taken: usize, reply: bool },
+    Reply { reply: usize, again: bool },
     LoseReply(usize),
     Crash(u8),
     Restart(u8),
-    Elect {
-        leader: u8,
-        announced: bool,
-    },
+    Elect { leader: u8, announced: bool },
     Sleep,
     ExpireSessions,
     Cancel,
@@ -501,13 +419,7 @@ impl ClusterModel {
         };
         cluster.apply(&Command::OpenSession { nonce: 0 });
         let (session, sequence) = (SessionId { index: 1, nonce: 0 }, Sequence(1));
-        cluster.apply(&Command::Write {
-            session,
-            sequence,
-            write: Write::CreateQueue {
-                label: ftqueue::Label(1),
-            },
-        });
+        cluster.apply(&Command::Write { session, sequence, write: Write::CreateQueue { label: ftqueue::Label(1) } });
         cluster
     }
 
@@ -532,20 +444,8 @@ impl ClusterModel {
         match body {
             Request::Admin(_) => unreachable!("a client of the queues sends no admin request"),
             Request::OpenSession { nonce } => self.taken.push((node, id, Command::OpenSession { nonce })),
-            Request::Write {
-                session,
-                sequence,
-                write,
-            } => {
-                self.taken.push((
-                    node,
-                    id,
-                    Command::Write {
-                        session,
-                        sequence,
-                        write,
-                    },
-                ));
+            Request::Write { session, sequence, write } => {
+                self.taken.push((node, id, Command::Write { session, sequence, write }));
             }
             Request::OpenKeyedSession { .. } => unreachable!("this client has no key"),
             Request::Read(read) => self.replies.push((node, id, Reply::Answered(self.machine.read(&read)))),
@@ -609,13 +509,7 @@ impl World {
                 if let Some((node, id, _)) = take(&mut self.cluster.taken, taken)
                     && reply
                 {
-                    self.cluster.replies.push((
-                        node,
-                        id,
-                        Reply::Lost {
-                            leader: self.cluster.leader,
-                        },
-                    ));
+                    self.cluster.replies.push((node, id, Reply::Lost { leader: self.cluster.leader }));
                 }
             }
             Event::Reply { reply, again } => {
@@ -668,10 +562,7 @@ impl World {
     /// Ends all faults, and delivers everything that is still in flight.
     fn heal(&mut self) {
         (1..=5).for_each(|node| self.handle_event(Event::Restart(node)));
-        self.handle_event(Event::Elect {
-            leader: 4,
-            announced: false,
-        });
+        self.handle_event(Event::Elect { leader: 4, announced: false });
         for _ in 0..10_000 {
             if !self.client.is_busy() {
                 break;
@@ -681,11 +572,7 @@ impl World {
             } else if !self.cluster.taken.is_empty() {
                 self.handle_event(Event::Commit { taken: 0, reply: true });
             } else if !self.cluster.requests.is_empty() {
-                self.handle_event(Event::Deliver {
-                    request: 0,
-                    hint: Some(4),
-                    busy: false,
-                });
+                self.handle_event(Event::Deliver { request: 0, hint: Some(4), busy: false });
             } else {
                 self.handle_event(Event::Sleep);
             }
@@ -697,11 +584,7 @@ impl World {
 
     /// Returns the items that are in the queue now.
     fn items(&self) -> Vec<i64> {
-        self.cluster
-            .machine
-            .queues()
-            .flat_map(|queue| queue.items.iter().copied())
-            .collect()
+        self.cluster.machine.queues().flat_map(|queue| queue.items.iter().copied()).collect()
     }
 }
 
@@ -712,10 +595,7 @@ fn operations() -> impl Strategy<Value = Vec<Operation>> {
         let operation = |(position, kind)| match kind {
             0 => TOP,
             1 | 2 => Operation::Write(Write::Pop { qid: QueueId(1) }),
-            _ => Operation::Write(Write::Push {
-                qid: QueueId(1),
-                item: position as i64,
-            }),
+            _ => Operation::Write(Write::Push { qid: QueueId(1), item: position as i64 }),
         };
         kinds.into_iter().enumerate().map(operation).collect()
     })
@@ -805,24 +685,13 @@ fn a_key_with_several_stored_attempts_gets_the_answer_to_the_last() {
     let mut client = Client::once(0, 0, members(1), key);
     client.submit(now, PUSH).unwrap();
     let mut sent = None;
-    for reply in [
-        Reply::SessionOpened(session),
-        Reply::OutOfSequence { next: Sequence(4) },
-        Reply::Answered(Ok(Answer::Pushed)),
-    ] {
+    for reply in
+        [Reply::SessionOpened(session), Reply::OutOfSequence { next: Sequence(4) }, Reply::Answered(Ok(Answer::Pushed))]
+    {
         let (node, request, body) = client.take_requests().remove(0);
         sent = Some(body);
         client.receive(now, node, request, reply);
     }
-    assert!(
-        matches!(
-            sent,
-            Some(Request::Write {
-                sequence: Sequence(3),
-                ..
-            })
-        ),
-        "{sent:?}"
-    );
+    assert!(matches!(sent, Some(Request::Write { sequence: Sequence(3), .. })), "{sent:?}");
     assert_eq!(client.take_result().unwrap().result, Ok(Answer::Pushed));
 }

@@ -31,13 +31,7 @@ const PUSH_ALL: u8 = 3;
 
 /// Appends a frame to `bytes`.
 pub(super) fn append_envelope(envelope: &Envelope, bytes: &mut Vec<u8>) {
-    let Envelope {
-        message: MessageId { from, boot, number },
-        epoch,
-        sent_at,
-        deliver_at,
-        frame,
-    } = envelope;
+    let Envelope { message: MessageId { from, boot, number }, epoch, sent_at, deliver_at, frame } = envelope;
     bytes.extend_from_slice(&[PROTOCOL_VERSION, from.0]);
     append_numbers([u64::from(*boot), *number, epoch.0, sent_at.0, deliver_at.0], bytes);
     match frame {
@@ -70,12 +64,7 @@ pub(super) fn append_envelope(envelope: &Envelope, bytes: &mut Vec<u8>) {
 pub(crate) fn append_entries(entries: &[Entry<Command>], bytes: &mut Vec<u8>) {
     append_number(entries.len() as u64, bytes);
     for entry in entries {
-        let Payload::Command(Command::Write {
-            session,
-            sequence,
-            write,
-        }) = &entry.payload
-        else {
+        let Payload::Command(Command::Write { session, sequence, write }) = &entry.payload else {
             append_value(entry, bytes);
             continue;
         };
@@ -140,11 +129,7 @@ fn spread(number: u64) -> u64 {
 /// Decodes a frame. Returns `None` if it is malformed, or has a message that only postcard decodes.
 pub(super) fn decode_envelope(bytes: &[u8]) -> Option<Envelope> {
     let mut reader = Reader(bytes.strip_prefix(&[PROTOCOL_VERSION])?);
-    let message = MessageId {
-        from: NodeId(reader.byte()?),
-        boot: reader.short_number()?,
-        number: reader.number()?,
-    };
+    let message = MessageId { from: NodeId(reader.byte()?), boot: reader.short_number()?, number: reader.number()? };
     let (epoch, sent_at, deliver_at) = (reader.number()?, reader.number()?, reader.number()?);
     let frame = match reader.byte()? {
         APPEND_ENTRIES => Message::AppendEntries(AppendEntries {
@@ -192,15 +177,9 @@ impl Reader<'_> {
             let (index, nonce, sequence) = (self.number()?, self.number()?, self.number()?);
             let (kind, qid) = (self.byte()?, QueueId(self.number()?));
             let write = match kind {
-                PUSH => Write::Push {
-                    qid,
-                    item: self.item()?,
-                },
+                PUSH => Write::Push { qid, item: self.item()? },
                 POP => Write::Pop { qid },
-                PUSH_ALL => Write::PushAll {
-                    qid,
-                    items: self.items()?,
-                },
+                PUSH_ALL => Write::PushAll { qid, items: self.items()? },
                 _ => return None,
             };
             let payload = Payload::Command(Command::Write {
@@ -290,11 +269,7 @@ mod tests {
                 _ => Write::push(qid, vec![item, !item, 0]).expect("three items are allowed"),
             };
             let (session, sequence) = (SessionId { index, nonce }, Sequence(n));
-            let payload = Payload::Command(Command::Write {
-                session,
-                sequence,
-                write,
-            });
+            let payload = Payload::Command(Command::Write { session, sequence, write });
             let term = Term(term);
             Entry { term, payload }
         });

@@ -30,11 +30,7 @@ pub(crate) fn reaction(term: Term, last_index: LogIndex, message: &Message<Comma
         Message::InstallSnapshot(part) => part.last_included_term > term,
         _ => false,
     };
-    if has_had_leader {
-        Reaction::Rejoin
-    } else {
-        Reaction::Accept
-    }
+    if has_had_leader { Reaction::Rejoin } else { Reaction::Accept }
 }
 
 #[cfg(test)]
@@ -47,19 +43,10 @@ mod tests {
     fn only_a_node_in_the_first_term_of_a_later_epoch_is_careful() {
         let (first, last) = (Term::first_of_epoch(7), LogIndex(5));
         let request = |last_log_term| {
-            Message::RequestVote(RequestVote {
-                term: first.next().next(),
-                last_log_index: last,
-                last_log_term,
-            })
+            Message::RequestVote(RequestVote { term: first.next().next(), last_log_index: last, last_log_term })
         };
-        let answer = |granted| {
-            Message::PreVoteReply(PreVoteReply {
-                term: first.next(),
-                granted,
-                asked_at: Instant(0),
-            })
-        };
+        let answer =
+            |granted| Message::PreVoteReply(PreVoteReply { term: first.next(), granted, asked_at: Instant(0) });
         for (message, expected) in [
             (request(first), Reaction::Accept),
             (request(first.next()), Reaction::Rejoin),

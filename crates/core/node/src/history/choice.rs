@@ -81,20 +81,14 @@ mod tests {
 
     fn led(epoch: u64, name: &str) -> Claim {
         Claim {
-            history: History {
-                epoch,
-                name: Some(name.to_owned()).filter(|name| !name.is_empty()),
-            },
+            history: History { epoch, name: Some(name.to_owned()).filter(|name| !name.is_empty()) },
             has_leader: true,
             is_founder: true,
         }
     }
 
     fn without_leader(claim: Claim) -> Claim {
-        Claim {
-            has_leader: false,
-            ..claim
-        }
+        Claim { has_leader: false, ..claim }
     }
 
     #[test]
@@ -115,10 +109,7 @@ mod tests {
     fn a_client_follows_a_restore_and_never_returns() {
         let mut choice = Choice::default();
         assert!(choice.accepts(&led(500, "a")));
-        let joined = Claim {
-            is_founder: false,
-            ..led(300, "a")
-        };
+        let joined = Claim { is_founder: false, ..led(300, "a") };
         assert!(!choice.accepts(&joined) && !choice.accepts(&without_leader(led(300, "a"))));
         assert!(choice.accepts(&led(300, "a")));
         assert!(!choice.accepts(&led(500, "a")) && !choice.accepts(&led(0, "a")));
@@ -126,10 +117,7 @@ mod tests {
 
     #[test]
     fn a_client_of_a_cluster_in_memory_follows_each_start() {
-        let mut choice = Choice {
-            follows_founding: true,
-            ..Choice::default()
-        };
+        let mut choice = Choice { follows_founding: true, ..Choice::default() };
         for (epoch, name) in [(0, ""), (300, "a"), (0, "b"), (0, "c")] {
             assert!(choice.accepts(&led(epoch, name)), "{name}");
         }

@@ -37,10 +37,7 @@ pub struct EpochGuard {
 impl EpochGuard {
     /// Starts a turn of a node with this term and this last entry.
     pub fn new(term: Term, last_index: LogIndex) -> EpochGuard {
-        EpochGuard {
-            epoch: term.epoch(),
-            is_empty: last_index == LogIndex::ZERO,
-        }
+        EpochGuard { epoch: term.epoch(), is_empty: last_index == LogIndex::ZERO }
     }
 
     /// Checks whether the node may receive a frame.

@@ -23,9 +23,7 @@ pub fn begin(epoch: u64, snapshot: Option<&mut Snapshot>, log: &mut [Entry<Comma
     if let Some(snapshot) = snapshot {
         snapshot.last_included_term = term;
         if let Some((_, queues)) = snapshot.contents() {
-            let unnamed = Replica::default()
-                .restored(queues)
-                .map(|it| it.without_name().snapshot());
+            let unnamed = Replica::default().restored(queues).map(|it| it.without_name().snapshot());
             snapshot.data = Snapshot::pack(None, unnamed.unwrap_or_else(|| queues.to_vec()));
         }
     }

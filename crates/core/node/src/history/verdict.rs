@@ -58,16 +58,10 @@ pub(crate) fn judge(
         Message::AppendEntries(append) => {
             let terms = append.entries.iter().map(|entry| entry.term);
             let terms = [append.prev_log_term].into_iter().chain(terms);
-            terms
-                .zip(append.prev_log_index.0..u64::MAX)
-                .any(|(term, index)| is_false_match(index, term))
+            terms.zip(append.prev_log_index.0..u64::MAX).any(|(term, index)| is_false_match(index, term))
         }
         Message::InstallSnapshot(part) => is_false_match(part.last_included_index.0, part.last_included_term),
         _ => false,
     };
-    if is_stranger {
-        Verdict::Stranger
-    } else {
-        Verdict::Accept
-    }
+    if is_stranger { Verdict::Stranger } else { Verdict::Accept }
 }

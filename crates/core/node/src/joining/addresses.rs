@@ -47,11 +47,7 @@ impl Addresses {
             self.highest = self.highest.max(highest).max(member.id);
             if let Some(node) = address.and_then(|address| address.of(member.id))
                 && let founder = self.founders.iter().find(|founder| founder.id == node.id).cloned()
-                && self
-                    .logged
-                    .insert(node.id, node.clone())
-                    .or(founder)
-                    .is_some_and(|old| old != node)
+                && self.logged.insert(node.id, node.clone()).or(founder).is_some_and(|old| old != node)
                 && leader != Some(node.id)
             {
                 self.introduced.remove(&node.id);

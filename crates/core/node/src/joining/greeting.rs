@@ -76,25 +76,16 @@ pub struct Gate {
 impl Gate {
     /// Returns the gate of a process that starts. `served_at` is what [`Gate::follow`] has last returned for its data.
     pub fn new(process: u64, served_at: Vec<String>) -> Gate {
-        let own = Credentials {
-            process,
-            ..Credentials::default()
-        };
-        Gate {
-            own,
-            served_at,
-            ..Gate::default()
-        }
+        let own = Credentials { process, ..Credentials::default() };
+        Gate { own, served_at, ..Gate::default() }
     }
 
     /// Records the state of the node. Returns the addresses that the host must store beside its data, if they have changed.
     pub fn follow(&mut self, node: &Node, addresses: &Addresses) -> Option<&[String]> {
         let view = node.view();
         self.follow_disks(node);
-        self.own.history = (view.last_index() > LogIndex::ZERO).then(|| History {
-            epoch: view.term.epoch(),
-            name: node.history().map(|name| name.to_string()),
-        });
+        self.own.history = (view.last_index() > LogIndex::ZERO)
+            .then(|| History { epoch: view.term.epoch(), name: node.history().map(|name| name.to_string()) });
         let has_disk = self.own.history.is_some() && !view.is_rejoining;
         self.own.disk = self.disks.get(&view.id).copied().filter(|_| has_disk);
         if self.served_at.is_empty() && !(has_disk && view.leader.is_some()) {
@@ -146,9 +137,7 @@ impl Gate {
     pub fn address_to_ask(&self, addresses: &Addresses, peer: &Member, theirs: &Credentials) -> Option<Member> {
         let known = addresses.of(peer.id);
         let is_second = known.reached.is_some() && !self.counts(peer.id, theirs.process);
-        let holds = known
-            .latest()
-            .filter(|holds| is_second || holds.address() != peer.address())?;
+        let holds = known.latest().filter(|holds| is_second || holds.address() != peer.address())?;
         // Behind a proxy, a member is reached at another address than it claims.
         Some(known.reached.cloned().unwrap_or(holds))
     }
@@ -209,10 +198,7 @@ impl Gate {
 /// Reports whether the log of a node has its present address.
 fn is_logged(addresses: &Addresses) -> bool {
     let me = addresses.me();
-    addresses
-        .of(me.id)
-        .logged
-        .is_some_and(|logged| logged.name() == me.name() && logged.port == me.port)
+    addresses.of(me.id).logged.is_some_and(|logged| logged.name() == me.name() && logged.port == me.port)
 }
 
 /// Speaks to the operator of the rejected process.
@@ -221,10 +207,9 @@ impl fmt::Display for Rejection {
         let (Rejection::Replaced(holds) | Rejection::LeftBehind(holds) | Rejection::Occupied(holds)) = self;
         let (id, address) = (holds.id, holds.address());
         match self {
-            Rejection::Replaced(_) => write!(
-                f,
-                "it was replaced by another disk, and {id} is now at {address}. Stop it"
-            ),
+            Rejection::Replaced(_) => {
+                write!(f, "it was replaced by another disk, and {id} is now at {address}. Stop it")
+            }
             Rejection::LeftBehind(_) => write!(
                 f,
                 "it was replaced or has moved, and {id} is now at {address}. Stop it. To bring {id} back here, move this node-{} away first",

@@ -18,12 +18,7 @@ pub struct LoggedAddress {
 impl LoggedAddress {
     /// Returns the bytes for a log entry.
     pub(super) fn encode(node: &Member, highest_id: u8) -> Vec<u8> {
-        let address = LoggedAddress {
-            host: node.host.clone(),
-            port: node.port,
-            priority: node.priority,
-            highest_id,
-        };
+        let address = LoggedAddress { host: node.host.clone(), port: node.port, priority: node.priority, highest_id };
         serde_json::to_vec(&address).expect("an address is plain data")
     }
 
@@ -34,12 +29,7 @@ impl LoggedAddress {
 
     /// Returns the node with this number and this address, unless a value is impossible.
     pub fn of(self, id: NodeId) -> Option<Member> {
-        let node = Member {
-            id,
-            host: self.host,
-            port: self.port,
-            priority: self.priority,
-        };
+        let node = Member { id, host: self.host, port: self.port, priority: self.priority };
         node.check().is_ok().then_some(node)
     }
 }

@@ -28,12 +28,7 @@ pub struct Member {
 impl Member {
     /// Returns a node with the default priority.
     pub fn at(id: NodeId, host: String, port: u16) -> Member {
-        Member {
-            id,
-            host,
-            port,
-            priority: PRIORITY_DEFAULT,
-        }
+        Member { id, host, port, priority: PRIORITY_DEFAULT }
     }
 
     /// Checks that all values are possible.
@@ -74,11 +69,7 @@ impl Member {
     /// Returns the host and the port as a URL contains them. There, an IPv6 address has brackets.
     pub fn address(&self) -> String {
         let (name, port) = (self.name(), self.port);
-        if name.contains(':') {
-            format!("[{name}]:{port}")
-        } else {
-            format!("{name}:{port}")
-        }
+        if name.contains(':') { format!("[{name}]:{port}") } else { format!("{name}:{port}") }
     }
 
     /// Reports whether two nodes share their number or their address, but not both.
@@ -88,16 +79,8 @@ impl Member {
 
     /// Returns the keys of the node in TOML.
     pub fn to_toml(&self) -> String {
-        let Member {
-            id,
-            host,
-            port,
-            priority,
-        } = self;
-        format!(
-            "id = {}\nhost = \"{host}\"\nport = {port}\npriority = {priority}\n",
-            id.0
-        )
+        let Member { id, host, port, priority } = self;
+        format!("id = {}\nhost = \"{host}\"\nport = {port}\npriority = {priority}\n", id.0)
     }
 }
 
@@ -122,8 +105,6 @@ fn node_id<'de, D: serde::Deserializer<'de>>(from: D) -> Result<NodeId, D::Error
     let id = u64::deserialize(from)?;
     match u8::try_from(id) {
         Ok(id) if (1..=MEMBERS_MAX).contains(&usize::from(id)) => Ok(NodeId(id)),
-        _ => Err(serde::de::Error::custom(format!(
-            "id = {id} is not possible: use 1 to {MEMBERS_MAX}"
-        ))),
+        _ => Err(serde::de::Error::custom(format!("id = {id} is not possible: use 1 to {MEMBERS_MAX}"))),
     }
 }

@@ -165,11 +165,7 @@ fn is_unfinished(seat: &Seat, found: &Findings) -> bool {
 /// It stands for many machines, or for none.
 pub fn check_host(node: &Member) -> Result<(), Objection> {
     let is_no_host = |ip: IpAddr| ip.is_unspecified() || ip.is_multicast() || ip == IpAddr::from([255; 4]);
-    if node
-        .name()
-        .parse()
-        .is_ok_and(|ip: IpAddr| is_no_host(ip.to_canonical()))
-    {
+    if node.name().parse().is_ok_and(|ip: IpAddr| is_no_host(ip.to_canonical())) {
         return Err(Objection::NoHost(node.host.clone()));
     }
     Ok(())
@@ -191,10 +187,9 @@ pub fn check_move(moved: &Member, members: &[Member]) -> Result<(), Objection> {
 impl fmt::Display for Objection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Objection::NoHost(host) => write!(
-                f,
-                "{host} is not the address of one machine. Name the host at which the others reach the node"
-            ),
+            Objection::NoHost(host) => {
+                write!(f, "{host} is not the address of one machine. Name the host at which the others reach the node")
+            }
             Objection::Uncommitted(node) => write!(
                 f,
                 "no leader has committed the entry that adds {}. Repeat the command when the cluster has a leader",
@@ -255,12 +250,7 @@ mod tests {
             is_well: id == 1,
             has_never_run: id == 4 && has_never_run,
         };
-        Seats {
-            taken: vec![seat(1, "one"), seat(4, "four")],
-            free: Some(NodeId(5)),
-            highest: FOUR,
-            is_committed: true,
-        }
+        Seats { taken: vec![seat(1, "one"), seat(4, "four")], free: Some(NodeId(5)), highest: FOUR, is_committed: true }
     }
 
     fn wish(id: Option<u8>, host: &str, port: Option<u16>) -> Wish {
@@ -269,11 +259,7 @@ mod tests {
     }
 
     fn beside(id: u8) -> Findings {
-        Findings {
-            neighbours: [NodeId(id)].into(),
-            listening: [NodeId(1)].into(),
-            ..Findings::default()
-        }
+        Findings { neighbours: [NodeId(id)].into(), listening: [NodeId(1)].into(), ..Findings::default() }
     }
 
     #[test]
@@ -302,10 +288,7 @@ mod tests {
     #[test]
     fn an_interrupted_join_takes_only_a_member_that_has_never_run() {
         let four = at(4, "four", 7101);
-        let found = |port| Findings {
-            unfinished: Some(at(4, "four", port)),
-            ..beside(4)
-        };
+        let found = |port| Findings { unfinished: Some(at(4, "four", port)), ..beside(4) };
         let decide = |cluster, port| place(&wish(None, "four", None), &cluster, &found(port));
         assert_eq!(decide(seats(true), 7101), Ok(Place::Former(four.clone())));
         for (cluster, port) in [(seats(true), 7102), (seats(false), 7101)] {
@@ -316,10 +299,7 @@ mod tests {
     #[test]
     fn the_host_must_be_one_that_all_members_can_reach() {
         let cluster = seats(false);
-        let found = Findings {
-            remote: [FOUR].into(),
-            ..Findings::default()
-        };
+        let found = Findings { remote: [FOUR].into(), ..Findings::default() };
         let decide = |host| place(&wish(None, host, None), &cluster, &found);
         for host in ["0.0.0.0", "[::]", "::ffff:0.0.0.0", "224.0.0.1", "255.255.255.255"] {
             assert_eq!(decide(host), Err(Objection::NoHost(host.to_owned())));
@@ -333,10 +313,7 @@ mod tests {
     #[test]
     fn only_data_under_a_number_that_the_node_can_get_is_in_its_way() {
         let decide = |id, stored| {
-            let found = Findings {
-                stored: [NodeId(stored)].into(),
-                ..Findings::default()
-            };
+            let found = Findings { stored: [NodeId(stored)].into(), ..Findings::default() };
             place(&wish(id, "five", None), &seats(false), &found)
         };
         assert_eq!(decide(None, 3), Ok(Place::New(NodeId(5))));

@@ -72,12 +72,7 @@ mod tests {
             (old, None, new, false),
             (old, None, None, false),
         ] {
-            let known = Whereabouts {
-                logged,
-                founder: old,
-                claimed,
-                reached,
-            };
+            let known = Whereabouts { logged, founder: old, claimed, reached };
             assert_eq!(known.has_moved(), has_moved, "{known:?}");
         }
     }

@@ -29,11 +29,9 @@ impl Node {
             return;
         }
         let event = match action {
-            MessageAction::Drop => NodeEvent::Dropped {
-                message: Some(message),
-                from: message.from,
-                why: DropReason::ByHand,
-            },
+            MessageAction::Drop => {
+                NodeEvent::Dropped { message: Some(message), from: message.from, why: DropReason::ByHand }
+            }
             _ => NodeEvent::Altered { message, action },
         };
         self.report_builder.add(self.now, event);
@@ -102,8 +100,7 @@ impl Node {
     }
 
     pub(super) fn drop_frame(&mut self, message: Option<MessageId>, from: NodeId, why: DropReason) {
-        self.report_builder
-            .add(self.now, NodeEvent::Dropped { message, from, why });
+        self.report_builder.add(self.now, NodeEvent::Dropped { message, from, why });
     }
 
     pub(super) fn set_paused(&mut self, paused: bool, out: &mut NodeOutbox) {
@@ -148,29 +145,18 @@ impl Node {
         let ticket = self.requests.open(request, body.clone());
         if let Request::Admin(body) = body {
             let input = match AdminRequest::clone(&body) {
-                AdminRequest::ChangeMembers(change) => Input::ChangeMembers {
-                    ticket,
-                    change: Box::new(change),
-                },
+                AdminRequest::ChangeMembers(change) => Input::ChangeMembers { ticket, change: Box::new(change) },
                 AdminRequest::TransferLeadership(to) => Input::TransferLeadership { ticket, to },
             };
-            self.report_builder
-                .add(self.now, NodeEvent::AdminRequested { request, body });
+            self.report_builder.add(self.now, NodeEvent::AdminRequested { request, body });
             return self.step_core(input, out);
         }
-        self.report_builder.add(
-            self.now,
-            NodeEvent::Requested {
-                request,
-                operation: body.operation(),
-            },
-        );
+        self.report_builder.add(self.now, NodeEvent::Requested { request, operation: body.operation() });
         let input = match body.command() {
             Some(command) => {
                 self.name_history(out);
                 if self.awaits_name() {
-                    self.requests
-                        .settle(ticket, Outcome::Busy, self.raft.view().machine.queues());
+                    self.requests.settle(ticket, Outcome::Busy, self.raft.view().machine.queues());
                     return self.reply(request, Reply::Busy, out);
                 }
                 self.raise_queue_limit_for(&command, out);
@@ -197,13 +183,7 @@ impl Node {
             }
         }
         if end > self.synced_bytes {
-            self.report_builder.add(
-                self.now,
-                NodeEvent::Synced {
-                    bytes: end - self.synced_bytes,
-                    wall_us,
-                },
-            );
+            self.report_builder.add(self.now, NodeEvent::Synced { bytes: end - self.synced_bytes, wall_us });
             self.synced_bytes = end;
             self.writer.acknowledge(end, &mut out.disk);
         }

@@ -34,24 +34,13 @@ struct StoredConfig(ExtendedConfig<Options>, u32, Epoch, Vec<(NodeId, LinkSettin
 impl From<NodeConfig> for StoredConfig {
     fn from(config: NodeConfig) -> StoredConfig {
         let options = Some(config.options).filter(|options| *options != Options::BASIC);
-        StoredConfig(
-            ExtendedConfig(config.raft, options),
-            config.boot,
-            config.epoch,
-            config.links,
-        )
+        StoredConfig(ExtendedConfig(config.raft, options), config.boot, config.epoch, config.links)
     }
 }
 
 impl From<StoredConfig> for NodeConfig {
     fn from(StoredConfig(ExtendedConfig(raft, options), boot, epoch, links): StoredConfig) -> NodeConfig {
-        NodeConfig {
-            raft,
-            boot,
-            epoch,
-            links,
-            options: options.unwrap_or(Options::BASIC),
-        }
+        NodeConfig { raft, boot, epoch, links, options: options.unwrap_or(Options::BASIC) }
     }
 }
 
@@ -174,15 +163,7 @@ pub struct OpenDisk {
 impl NodeOutbox {
     /// Empties the outbox and keeps its memory for later steps.
     pub fn clear(&mut self) {
-        let NodeOutbox {
-            open_disk,
-            switch_disk,
-            disk,
-            sync,
-            frames,
-            replies,
-            leading,
-        } = self;
+        let NodeOutbox { open_disk, switch_disk, disk, sync, frames, replies, leading } = self;
         disk.clear();
         frames.clear();
         replies.clear();

@@ -81,9 +81,7 @@ impl Node {
         self.names_disks
             && mark.is_settled
             && view.term.epoch() > 0
-            && from_name()
-                .and_then(|log| Mark::in_entries(before, log))
-                .is_some_and(|stored| !stored.is_settled)
+            && from_name().and_then(|log| Mark::in_entries(before, log)).is_some_and(|stored| !stored.is_settled)
     }
 
     /// Reports whether the node leads, and must append no command until the name is committed.
@@ -99,17 +97,10 @@ impl Node {
         if is_other_name && !self.admits(ours, &due, out) {
             return;
         }
-        if !identity::accepts(
-            &mut self.raft,
-            self.now,
-            due.heading.disk,
-            &due.frame,
-            &mut self.core_outbox,
-        ) {
+        if !identity::accepts(&mut self.raft, self.now, due.heading.disk, &due.frame, &mut self.core_outbox) {
             return self.drop_frame(Some(due.message), due.from, DropReason::OtherDisk);
         }
-        self.report_builder
-            .add(self.now, NodeEvent::Received { message: due.message });
+        self.report_builder.add(self.now, NodeEvent::Received { message: due.message });
         if ours.is_some() && due.heading.mark.is_some() {
             let view = self.view();
             match restored_with_name::reaction(view.term, view.last_index(), &due.frame) {

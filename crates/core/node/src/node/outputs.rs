@@ -54,12 +54,7 @@ impl Node {
                 let vote_alone = HardState { term, ..hard_state };
                 self.writer.batch(Some(vote_alone), None, &[], &mut out.disk);
             }
-            self.writer.batch(
-                persist.hard_state,
-                persist.truncate_from,
-                &persist.append,
-                &mut out.disk,
-            );
+            self.writer.batch(persist.hard_state, persist.truncate_from, &persist.append, &mut out.disk);
             self.request_sync(Some(persist.id), out);
         }
         self.core_outbox.persist = persists;
@@ -88,14 +83,10 @@ impl Node {
     pub(super) fn start_new_file(&mut self, snapshot: &Snapshot, persist: &Persist<Command>, out: &mut NodeOutbox) {
         out.disk.clear();
         // A second switch would lead back to the old file.
-        debug_assert!(
-            !out.switch_disk,
-            "the core waits until a snapshot is written before it asks for another"
-        );
+        debug_assert!(!out.switch_disk, "the core waits until a snapshot is written before it asks for another");
         out.switch_disk = true;
         let hard_state = persist.hard_state.unwrap_or_default();
-        self.writer
-            .start_new_file(snapshot, hard_state, &persist.append, &mut out.disk);
+        self.writer.start_new_file(snapshot, hard_state, &persist.append, &mut out.disk);
         self.synced_bytes = 0;
         self.request_sync(Some(persist.id), out);
     }
@@ -118,32 +109,15 @@ impl Node {
 
     pub(super) fn send(&mut self, to: NodeId, frame: Message<Command>, out: &mut NodeOutbox) {
         self.messages_sent += 1;
-        let message = MessageId {
-            from: self.id,
-            boot: self.boot,
-            number: self.messages_sent,
-        };
+        let message = MessageId { from: self.id, boot: self.boot, number: self.messages_sent };
         let fate = self.links.send(to, self.now, self.raft.config().seed);
         let summary = MessageSummary::from(&frame);
-        self.report_builder.add(
-            self.now,
-            NodeEvent::Sent {
-                message,
-                to,
-                summary,
-                fate,
-            },
-        );
+        self.report_builder.add(self.now, NodeEvent::Sent { message, to, summary, fate });
         let Fate::Arrives { at_us, again_at_us } = fate else {
             return;
         };
-        let mut envelope = Envelope {
-            message,
-            epoch: self.epoch(),
-            sent_at: self.now,
-            deliver_at: Instant(at_us),
-            frame,
-        };
+        let mut envelope =
+            Envelope { message, epoch: self.epoch(), sent_at: self.now, deliver_at: Instant(at_us), frame };
         out.frames.push((to, self.encode_frame(to, &envelope)));
         if let Some(again_us) = again_at_us {
             envelope.deliver_at = Instant(again_us);
@@ -152,10 +126,7 @@ impl Node {
     }
 
     fn encode_frame(&mut self, to: NodeId, envelope: &Envelope) -> Vec<u8> {
-        let heading = Heading {
-            mark: self.mark(),
-            disk: identity::addressee(&self.raft, to, &envelope.frame),
-        };
+        let heading = Heading { mark: self.mark(), disk: identity::addressee(&self.raft, to, &envelope.frame) };
         let mut bytes = self.spare_frames.take();
         codec::append_envelope(heading, envelope, &mut bytes);
         bytes

@@ -53,10 +53,9 @@ impl Node {
 /// Returns the label of the queue that a command creates, if the machine would accept this label.
 fn new_label(machine: &FtQueue, command: &Command) -> Option<Label> {
     match *command {
-        Command::Write {
-            write: Write::CreateQueue { label },
-            ..
-        } => (machine.read(&Read::GetQid { label }) == Err(QueueError::NoSuchLabel)).then_some(label),
+        Command::Write { write: Write::CreateQueue { label }, .. } => {
+            (machine.read(&Read::GetQid { label }) == Err(QueueError::NoSuchLabel)).then_some(label)
+        }
         _ => None,
     }
 }

@@ -13,18 +13,14 @@ impl Report {
         const REQUESTS_MAX: usize = 16;
         let is_of_client = |event: &NodeEvent| matches!(event, NodeEvent::Requested { .. } | NodeEvent::Replied { .. });
         let is_calm = self.events.iter().filter(|(_, event)| is_of_client(event)).count() <= REQUESTS_MAX;
-        self.events
-            .retain(|(_, event)| event.is_shown_live() || (is_calm && is_of_client(event)));
+        self.events.retain(|(_, event)| event.is_shown_live() || (is_calm && is_of_client(event)));
     }
 }
 
 impl NodeEvent {
     /// Reports whether this event is routine. Activity logs omit such events.
     pub fn is_routine(&self) -> bool {
-        matches!(
-            self,
-            NodeEvent::Sent { .. } | NodeEvent::Received { .. } | NodeEvent::Synced { .. }
-        )
+        matches!(self, NodeEvent::Sent { .. } | NodeEvent::Received { .. } | NodeEvent::Synced { .. })
     }
 
     /// Reports whether the page uses this event for the present. Workers report no others: most events belong to single
@@ -50,10 +46,7 @@ impl NodeEvent {
                         | Event::BecameCandidate { .. }
                         | Event::VoteRefused { .. }
                         | Event::Truncated { .. }
-                        | Event::Ignored {
-                            reason: IgnoreReason::ContradictsCommitted { .. },
-                            ..
-                        }
+                        | Event::Ignored { reason: IgnoreReason::ContradictsCommitted { .. }, .. }
                         | Event::SnapshotInstalled { .. }
                         | Event::ReadConfirmed { .. }
                         | Event::Leadership(
@@ -394,9 +387,7 @@ impl MessageSummary {
             MessageSummary::Append { first, last, .. } => format!("append {first}–{last}"),
             MessageSummary::Matched { match_index, .. } => format!("has {match_index}"),
             MessageSummary::StaleTerm { .. } => "stale term".into(),
-            MessageSummary::Snapshot {
-                bytes: 0, done: false, ..
-            } => "snapshot?".into(),
+            MessageSummary::Snapshot { bytes: 0, done: false, .. } => "snapshot?".into(),
             MessageSummary::Snapshot { bytes, .. } => format!("snapshot, {bytes} B"),
             MessageSummary::SnapshotReceived { bytes, .. } => format!("{bytes} B of snapshot"),
             MessageSummary::PreVote { .. } => "PreVote".into(),
@@ -404,10 +395,7 @@ impl MessageSummary {
             MessageSummary::PreVoteAnswer { granted: false, .. } => "would not".into(),
             MessageSummary::TimeoutNow { .. } => "TimeoutNow".into(),
             MessageSummary::Rejoin { .. } => "Rejoin".into(),
-            MessageSummary::RejoinAnswer {
-                admitted_at: Some(index),
-                ..
-            } => format!("catch up to {index}"),
+            MessageSummary::RejoinAnswer { admitted_at: Some(index), .. } => format!("catch up to {index}"),
             MessageSummary::RejoinAnswer { .. } => "its state".into(),
         }
     }

@@ -67,11 +67,7 @@ pub struct Status {
 impl Status {
     /// Reports whether two states of a node differ at most in its timer.
     pub fn differs_only_by_timer(&self, other: &Status) -> bool {
-        let with_same_timer = Status {
-            deadline: self.deadline,
-            timeout: self.timeout,
-            ..other.clone()
-        };
+        let with_same_timer = Status { deadline: self.deadline, timeout: self.timeout, ..other.clone() };
         *self == with_same_timer
     }
 }

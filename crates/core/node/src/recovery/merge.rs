@@ -70,16 +70,7 @@ pub fn merge(mut best: Log, files: &[&[Piece]]) -> (Log, Vec<Reach>) {
 fn snapshots_in(files: &[&[Piece]]) -> Snapshots {
     let mut parts = BTreeMap::<TermAndIndex, BTreeMap<usize, (&[u8], bool)>>::new();
     for piece in files.iter().copied().flatten() {
-        if let Piece::Record(
-            offset,
-            Record::Snapshot {
-                last_included_index,
-                last_included_term,
-                data,
-                done,
-            },
-        ) = piece
-        {
+        if let Piece::Record(offset, Record::Snapshot { last_included_index, last_included_term, data, done }) = piece {
             let parts = parts.entry((*last_included_term, *last_included_index)).or_default();
             parts.insert(part_at(*offset), (&data[..], *done));
         }
@@ -106,18 +97,13 @@ fn part_at(offset: usize) -> usize {
 
 impl Log {
     fn of(snapshot: &Rc<Snapshot>) -> Log {
-        Log {
-            snapshot: Some(Rc::clone(snapshot)),
-            entries: Vec::new(),
-        }
+        Log { snapshot: Some(Rc::clone(snapshot)), entries: Vec::new() }
     }
 
     /// Returns the last entry that the snapshot replaces.
     fn base(&self) -> TermAndIndex {
         let snapshot = self.snapshot.as_ref();
-        snapshot.map_or_else(TermAndIndex::default, |it| {
-            (it.last_included_term, it.last_included_index)
-        })
+        snapshot.map_or_else(TermAndIndex::default, |it| (it.last_included_term, it.last_included_index))
     }
 
     /// Returns the last entry.
@@ -164,10 +150,7 @@ impl Log {
                 && loose[..theirs].last().is_none_or(|entry| entry.term == self.base().0)
         });
         let (ours, theirs) = starts.pop_first().filter(|_| starts.is_empty())?;
-        Some(Log {
-            snapshot: self.snapshot.clone(),
-            entries: [&self.entries[..ours], &loose[theirs..]].concat(),
-        })
+        Some(Log { snapshot: self.snapshot.clone(), entries: [&self.entries[..ours], &loose[theirs..]].concat() })
     }
 }
 
@@ -206,25 +189,11 @@ impl<'a> Replay<'a> {
                     self.log = self.bridge(gap, file[number..].iter().find_map(Piece::entry_term));
                 }
                 Piece::Record(_, Record::Acknowledged | Record::Sealed) => {}
-                Piece::Record(
-                    _,
-                    Record::Snapshot {
-                        last_included_index,
-                        last_included_term,
-                        ..
-                    },
-                ) => {
+                Piece::Record(_, Record::Snapshot { last_included_index, last_included_term, .. }) => {
                     let snapshot = self.snapshots.get(&(*last_included_term, *last_included_index));
                     self.log = snapshot.map(Log::of);
                 }
-                Piece::Record(
-                    _,
-                    Record::Batch {
-                        hard_state,
-                        truncate_from,
-                        append,
-                    },
-                ) => {
+                Piece::Record(_, Record::Batch { hard_state, truncate_from, append }) => {
                     self.hard_state = hard_state.or(self.hard_state);
                     if let Some(from) = truncate_from {
                         self.place_loose_entries();
@@ -273,11 +242,7 @@ impl<'a> Replay<'a> {
             let terms = [term, Term(term.0.saturating_add(1))].into_iter();
             let terms = terms.chain(next_term).chain(append.last().map(|entry| entry.term));
             let was = |hard_state: &Option<HardState>| {
-                gap.was(&Record::Batch {
-                    hard_state: *hard_state,
-                    truncate_from: None,
-                    append,
-                })
+                gap.was(&Record::Batch { hard_state: *hard_state, truncate_from: None, append })
             };
             if let Some(hard_state) = [None].into_iter().chain(terms.flat_map(votes_in).map(Some)).find(was) {
                 self.hard_state = hard_state.or(self.hard_state);

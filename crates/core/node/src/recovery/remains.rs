@@ -58,9 +58,7 @@ pub fn pieces_of(file: &[u8]) -> Result<Vec<Piece>, Flaw> {
 /// Returns the salt of a file: the first that two records have. A wrong bit in a checksum can give one record another salt.
 fn salt_in(file: &[u8]) -> Option<u32> {
     let mut seen = BTreeSet::new();
-    let repeated = frames_in(file)
-        .map(|(_, _, salt)| salt)
-        .find(|salt| !seen.insert(*salt));
+    let repeated = frames_in(file).map(|(_, _, salt)| salt).find(|salt| !seen.insert(*salt));
     repeated.or(seen.first().copied())
 }
 
@@ -110,11 +108,7 @@ pub fn name_in(file: &[Piece]) -> Option<u64> {
     // A later leader may have replaced the first name, and a gap may hide that. So only the last name counts.
     let last = commands.iter().rposition(|entry| history::nonce_in(entry).is_some());
     let entries = &commands[last.unwrap_or(commands.len())..];
-    let snapshot = Snapshot {
-        last_included_index: LogIndex::ZERO,
-        last_included_term: Term(0),
-        data: snapshot,
-    };
+    let snapshot = Snapshot { last_included_index: LogIndex::ZERO, last_included_term: Term(0), data: snapshot };
     history::settled_in(Some(&snapshot), entries).map(|id| id.nonce)
 }
 

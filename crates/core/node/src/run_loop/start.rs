@@ -27,11 +27,7 @@ pub fn start<P: Platform>(
     let booted = Node::boot(config.clone(), [&first, &second], now, &mut outbox);
     let (mut node, mut recovery) = booted.map_err(|error| boot_refusal(&error))?;
     recovery.wall_ms = platform.wall_ms() - started_ms;
-    let mut origin = Origin::Disk {
-        config: Box::new(config),
-        files: [first, second],
-        durability,
-    };
+    let mut origin = Origin::Disk { config: Box::new(config), files: [first, second], durability };
     if let Some(state) = boot.resume.as_ref().and_then(|resume| resume.state.as_ref()) {
         let refused = |why: String| StorageReadError::Refused(why, Remedy::Reload);
         let WholeState { load, save, .. } = platform.whole_state();
@@ -44,11 +40,7 @@ pub fn start<P: Platform>(
         node.set_boot(boot.boot);
         origin = Origin::State(save(&node));
         // The log file already contains all writes of the state, including those that it still waits for.
-        outbox = NodeOutbox {
-            open_disk: outbox.open_disk.take(),
-            sync: node.awaited(),
-            ..NodeOutbox::default()
-        };
+        outbox = NodeOutbox { open_disk: outbox.open_disk.take(), sync: node.awaited(), ..NodeOutbox::default() };
     }
     if platform.is_recorded() {
         node.record();

@@ -20,9 +20,5 @@ pub struct WholeState {
 
 impl WholeState {
     /// The functions themselves. A program that names this contains their code.
-    pub const LINKED: WholeState = WholeState {
-        load: Node::load,
-        save: Node::save,
-        recorded: Node::recorded,
-    };
+    pub const LINKED: WholeState = WholeState { load: Node::load, save: Node::save, recorded: Node::recorded };
 }

@@ -100,11 +100,7 @@ impl fmt::Display for Damage {
         match self.record {
             0 => write!(f, "the write-ahead log cannot be used: {}", self.what),
             record => {
-                let problem = if self.what.is_damage() {
-                    "is damaged"
-                } else {
-                    "cannot be read"
-                };
+                let problem = if self.what.is_damage() { "is damaged" } else { "cannot be read" };
                 write!(
                     f,
                     "the write-ahead log {problem}: record {record}, at byte {}, was acknowledged, but {}",
@@ -150,10 +146,7 @@ impl fmt::Display for Flaw {
             }
             Flaw::OtherNode { found, ours } => write!(f, "it belongs to {found}, and this is {ours}"),
             Flaw::OtherCluster { members, ours } => {
-                write!(
-                    f,
-                    "it belongs to a cluster of {members}, and this is a cluster of {ours}"
-                )
+                write!(f, "it belongs to a cluster of {members}, and this is a cluster of {ours}")
             }
             Flaw::OtherMembers { found, ours } => {
                 write!(f, "it belongs to a cluster of {found}, and this is a cluster of {ours}")

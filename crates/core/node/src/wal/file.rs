@@ -85,20 +85,12 @@ fn read_headless(file: &[u8], flaw: Flaw) -> Contents {
     if has_records {
         return Contents::Headless { flaw, confirmed: false };
     }
-    if header::is_torn(file) {
-        Contents::Empty
-    } else {
-        Contents::Unusable(None, (0, 0, flaw))
-    }
+    if header::is_torn(file) { Contents::Empty } else { Contents::Unusable(None, (0, 0, flaw)) }
 }
 
 /// Reads the records. An error has the number of the damaged record, its offset and its flaw.
 fn read_records(header: Header, file: &[u8]) -> Result<Found, (u64, u64, Flaw)> {
-    let mut found = Found {
-        generation: header.generation,
-        sealed: header.generation == 0,
-        ..Found::default()
-    };
+    let mut found = Found { generation: header.generation, sealed: header.generation == 0, ..Found::default() };
     if file.len() < HEADER_BYTES {
         return Ok(found); // A crash interrupted the second copy of the header. The file starts again.
     }
@@ -141,33 +133,23 @@ fn read_record(file: &[u8], salt: Option<u32>, offset: usize) -> Result<Framed<'
         return Err(Flaw::NoRecord);
     }
     let Some((head, rest)) = rest.split_first_chunk::<RECORD_HEAD_BYTES>() else {
-        return Err(Flaw::Incomplete {
-            lacking: (RECORD_HEAD_BYTES - rest.len()) as u64,
-        });
+        return Err(Flaw::Incomplete { lacking: (RECORD_HEAD_BYTES - rest.len()) as u64 });
     };
     let length = u32::from_le_bytes([head[4], head[5], head[6], head[7]]);
-    let acknowledged = u64::from_le_bytes([
-        head[8], head[9], head[10], head[11], head[12], head[13], head[14], head[15],
-    ]);
+    let acknowledged =
+        u64::from_le_bytes([head[8], head[9], head[10], head[11], head[12], head[13], head[14], head[15]]);
     if length as usize > RECORD_BODY_BYTES_MAX {
         return Err(Flaw::TooLong { bytes: length });
     }
     let Some(body) = rest.get(..length as usize) else {
-        return Err(Flaw::Incomplete {
-            lacking: length as u64 - rest.len() as u64,
-        });
+        return Err(Flaw::Incomplete { lacking: length as u64 - rest.len() as u64 });
     };
     let checksum = u32::from_le_bytes([head[16], head[17], head[18], head[19]]);
     let found = checksum ^ record_checksum(offset as u64, length, acknowledged, body);
     if salt.map_or(found > header::SALT_MAX, |salt| found != salt) {
         return Err(Flaw::Checksum);
     }
-    Ok(Framed {
-        offset,
-        acknowledged,
-        body,
-        end: offset + RECORD_HEAD_BYTES + body.len(),
-    })
+    Ok(Framed { offset, acknowledged, body, end: offset + RECORD_HEAD_BYTES + body.len() })
 }
 
 /// Decodes the first record, and returns it with the remaining bytes. Does not check the checksum, because that depends on the record's
@@ -213,9 +195,7 @@ pub(super) fn fill_head(record: &mut [u8], salt: u32, offset: u64, acknowledged:
 
 fn decode_record(framed: &Framed<'_>) -> Result<ReadRecord, Flaw> {
     if framed.acknowledged > framed.offset as u64 {
-        return Err(Flaw::ConfirmsAhead {
-            bytes: framed.acknowledged,
-        });
+        return Err(Flaw::ConfirmsAhead { bytes: framed.acknowledged });
     }
     codec::decode_as(RECORD_VERSION, RECORD_BODY_BYTES_MAX, framed.body).map_err(Flaw::Undecodable)
 }
@@ -228,35 +208,19 @@ fn replay(record: ReadRecord, found: &mut Found, partial: &mut Option<Snapshot>)
             found.sealed = true;
             Ok(())
         }
-        Record::Snapshot {
-            last_included_index,
-            last_included_term,
-            data,
-            done,
-        } => {
+        Record::Snapshot { last_included_index, last_included_term, data, done } => {
             let is_first = found.records == 0 && found.generation > 0;
             let mut snapshot = match partial.take() {
                 Some(partial) => partial,
-                None if is_first => Snapshot {
-                    last_included_index,
-                    last_included_term,
-                    data: Vec::new(),
-                },
+                None if is_first => Snapshot { last_included_index, last_included_term, data: Vec::new() },
                 None => return Err(Flaw::MisplacedSnapshot),
             };
             snapshot.data.extend(data);
             *if done { &mut found.snapshot } else { partial } = Some(snapshot);
             Ok(())
         }
-        Record::Batch {
-            hard_state,
-            truncate_from,
-            append,
-        } => {
-            let base = found
-                .snapshot
-                .as_ref()
-                .map_or(0, |snapshot| snapshot.last_included_index.0);
+        Record::Batch { hard_state, truncate_from, append } => {
+            let base = found.snapshot.as_ref().map_or(0, |snapshot| snapshot.last_included_index.0);
             if let Some(from) = truncate_from {
                 let last = LogIndex(base.saturating_add(found.log.len() as u64));
                 if from.0 <= base || from > last.next() {
@@ -280,9 +244,8 @@ fn is_confirmed(file: &[u8], salt: Option<u32>, damaged: usize) -> bool {
 fn intact_records(file: &[u8], salt: Option<u32>, from: usize) -> impl Iterator<Item = Framed<'_>> {
     let mut offset = from;
     std::iter::from_fn(move || {
-        while let Some(found) = file
-            .get(offset..)
-            .and_then(|rest| rest.iter().position(|byte| *byte == RECORD_MAGIC[0]))
+        while let Some(found) =
+            file.get(offset..).and_then(|rest| rest.iter().position(|byte| *byte == RECORD_MAGIC[0]))
         {
             offset += found;
             match read_record(file, salt, offset) {

@@ -45,11 +45,7 @@ pub(super) struct Header {
 impl Header {
     /// Returns the number that is combined with the checksum of each record in this file.
     pub(super) fn salt(&self) -> u32 {
-        if self.is_version_3 {
-            0
-        } else {
-            u32::from(self.generation) + 1
-        }
+        if self.is_version_3 { 0 } else { u32::from(self.generation) + 1 }
     }
 
     /// Returns the bytes of both copies.
@@ -125,28 +121,16 @@ pub(super) fn check(ours: Identity, file: &[u8]) -> Result<Header, Flaw> {
     let header = read(file)?;
     let found = header.identity;
     if found.node != ours.node {
-        return Err(Flaw::OtherNode {
-            found: found.node,
-            ours: ours.node,
-        });
+        return Err(Flaw::OtherNode { found: found.node, ours: ours.node });
     }
     if found.members != ours.members {
-        return Err(Flaw::OtherCluster {
-            members: found.members,
-            ours: ours.members,
-        });
+        return Err(Flaw::OtherCluster { members: found.members, ours: ours.members });
     }
     if ![MemberSet::UNKNOWN, ours.member_set].contains(&found.member_set) {
-        return Err(Flaw::OtherMembers {
-            found: found.member_set,
-            ours: ours.member_set,
-        });
+        return Err(Flaw::OtherMembers { found: found.member_set, ours: ours.member_set });
     }
     if found.epoch != ours.epoch {
-        return Err(Flaw::OtherEpoch {
-            found: found.epoch,
-            ours: ours.epoch,
-        });
+        return Err(Flaw::OtherEpoch { found: found.epoch, ours: ours.epoch });
     }
     Ok(header)
 }
@@ -154,11 +138,7 @@ pub(super) fn check(ours: Identity, file: &[u8]) -> Result<Header, Flaw> {
 /// Reports whether the file starts like a header whose write was interrupted by a crash: with its first bytes, and then zeros or nothing.
 pub(super) fn is_torn(file: &[u8]) -> bool {
     // A file that ends within the header has no record, so a wrong bit in it loses nothing.
-    let wrong_bits: u32 = file
-        .iter()
-        .zip(FILE_MAGIC)
-        .map(|(found, magic)| (found ^ magic).count_ones())
-        .sum();
+    let wrong_bits: u32 = file.iter().zip(FILE_MAGIC).map(|(found, magic)| (found ^ magic).count_ones()).sum();
     if file.len() < HEADER_BYTES && wrong_bits <= 1 {
         return true;
     }

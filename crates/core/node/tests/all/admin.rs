@@ -15,16 +15,9 @@ fn a_request_is_repeated_until_a_leader_answers_and_then_the_next_starts() {
     let (silent, late, _) = admin.poll(Instant(0), &NODES).unwrap();
     assert_eq!(admin.poll(Instant(1), &NODES), None);
     let refused = Err(Refusal::NoSuccessor);
-    for (asked, reply) in [
-        (
-            2,
-            Reply::NotLeader {
-                leader: Some(NodeId(1)),
-            },
-        ),
-        (1, Reply::Busy),
-        (1, Reply::Admin(refused)),
-    ] {
+    for (asked, reply) in
+        [(2, Reply::NotLeader { leader: Some(NodeId(1)) }), (1, Reply::Busy), (1, Reply::Admin(refused))]
+    {
         let now = admin.deadline();
         let (to, request, _) = admin.poll(now, &NODES).unwrap();
         assert_eq!(to, NodeId(asked));
@@ -45,14 +38,7 @@ fn two_nodes_that_name_each_other_cause_a_pause() {
     admin.submit(FIRST);
     for _ in 0..2 {
         let (to, request, _) = admin.poll(Instant(0), &NODES).unwrap();
-        admin.receive(
-            Instant(0),
-            to,
-            request,
-            Reply::NotLeader {
-                leader: Some(NodeId(3 - to.0)),
-            },
-        );
+        admin.receive(Instant(0), to, request, Reply::NotLeader { leader: Some(NodeId(3 - to.0)) });
     }
     assert_eq!(admin.poll(Instant(0), &NODES), None);
 }

@@ -46,10 +46,7 @@ fn one_leader_is_elected_and_followed() {
         let leader = world.wait_for_leader();
         world.run_for(SECOND);
         let terms: Vec<_> = world.leaders.iter().map(|(term, _)| *term).collect();
-        assert!(
-            terms.windows(2).all(|pair| pair[0] < pair[1]),
-            "seed {seed}: two leaders in a term of {terms:?}"
-        );
+        assert!(terms.windows(2).all(|pair| pair[0] < pair[1]), "seed {seed}: two leaders in a term of {terms:?}");
         assert_eq!(world.leader(), Some(leader), "seed {seed}");
         for id in world.members() {
             assert_eq!(world.node(id).view().leader, Some(leader), "seed {seed}: {id}");
@@ -136,10 +133,7 @@ fn a_single_node_is_a_cluster() {
 #[test]
 fn the_six_operations() {
     let (mut world, client) = with_queue(1);
-    assert_eq!(
-        world.error(client, "create_queue 7"),
-        QueueError::LabelTaken { qid: QueueId(1) }
-    );
+    assert_eq!(world.error(client, "create_queue 7"), QueueError::LabelTaken { qid: QueueId(1) });
     assert_eq!(world.answer(client, "get_qid 7"), Answer::Qid(QueueId(1)));
     assert_eq!(world.error(client, "get_qid 8"), QueueError::NoSuchLabel);
     assert_eq!(world.answer(client, "push 1 42"), Answer::Pushed);
@@ -174,10 +168,7 @@ fn pushes_across_leader_crashes_are_applied_once() {
             assert_eq!(done.result, Ok(Answer::Pushed), "seed {seed}, item {item}");
             tries += done.tries;
         }
-        assert!(
-            tries > 40,
-            "seed {seed}: no push was sent twice, so this test shows nothing"
-        );
+        assert!(tries > 40, "seed {seed}: no push was sent twice, so this test shows nothing");
         world.run_for(SECOND);
         assert_items(&world, 1..=40);
     }
@@ -308,18 +299,12 @@ fn a_deposed_leaders_entries_are_overwritten() {
     let (mut world, client) = with_queue(7);
     let old = world.wait_for_leader();
     world.isolate(old);
-    let opened: Vec<_> = (0..5)
-        .map(|nonce| world.ask(old, Request::OpenSession { nonce }))
-        .collect();
+    let opened: Vec<_> = (0..5).map(|nonce| world.ask(old, Request::OpenSession { nonce })).collect();
     world.run_for(SECOND);
     assert_eq!(world.answer(client, "push 1 1"), Answer::Pushed);
     world.rejoin(old);
     world.run_for(SECOND);
-    assert!(
-        opened
-            .iter()
-            .all(|request| matches!(world.reply(*request), Some(Reply::Lost { .. })))
-    );
+    assert!(opened.iter().all(|request| matches!(world.reply(*request), Some(Reply::Lost { .. }))));
     let log = world.node(old).view().log.to_vec();
     for id in world.members() {
         assert_eq!(world.node(id).view().log, log, "{id}");
@@ -338,13 +323,8 @@ fn a_node_with_a_damaged_acknowledged_record_refuses_to_start() {
     world.crash(NodeId(2), Unflushed::Kept);
     world.disk(NodeId(2)).file[HEADER_BYTES + 24] ^= 0x40;
     let error = world.start(NodeId(2)).unwrap_err();
-    let BootError::Log(damage) = &error else {
-        panic!("{error}")
-    };
-    assert_eq!(
-        (damage.record, damage.offset, &damage.what),
-        (1, HEADER_BYTES as u64, &Flaw::Checksum)
-    );
+    let BootError::Log(damage) = &error else { panic!("{error}") };
+    assert_eq!((damage.record, damage.offset, &damage.what), (1, HEADER_BYTES as u64, &Flaw::Checksum));
     assert_eq!(
         error.to_string(),
         "the write-ahead log is damaged: record 1, at byte 64, was acknowledged, but its checksum is wrong"
@@ -369,9 +349,7 @@ fn data_that_a_boot_relied_on_counts_as_acknowledged() {
     world.start(node).unwrap();
     world.crash(node, Unflushed::Kept);
     world.disk(node).file[before + 2] ^= 0x01;
-    let BootError::Log(damage) = world.start(node).unwrap_err() else {
-        panic!("the log is damaged")
-    };
+    let BootError::Log(damage) = world.start(node).unwrap_err() else { panic!("the log is damaged") };
     assert_eq!(damage.offset, before as u64);
 }
 
@@ -384,10 +362,7 @@ fn another_nodes_disk_is_refused() {
     let file = world.disk(NodeId(1)).file.clone();
     world.disk(NodeId(2)).file = file;
     let error = world.start(NodeId(2)).unwrap_err().to_string();
-    assert_eq!(
-        error,
-        "the write-ahead log cannot be used: it belongs to Node 1, and this is Node 2"
-    );
+    assert_eq!(error, "the write-ahead log cannot be used: it belongs to Node 1, and this is Node 2");
 }
 
 #[test]
@@ -410,13 +385,7 @@ fn a_paused_node_answers_later() {
 fn lossy_links_lose_no_push() {
     for seed in 0..5 {
         let mut world = World::new(5, seed);
-        world.link = netem::LinkSettings {
-            loss: 0.1,
-            duplicate: 0.1,
-            reorder: true,
-            jitter_us: 20_000,
-            ..world.link
-        };
+        world.link = netem::LinkSettings { loss: 0.1, duplicate: 0.1, reorder: true, jitter_us: 20_000, ..world.link };
         world.start_all();
         let client = world.client();
         world.answer(client, "create_queue 7");
@@ -443,15 +412,8 @@ fn followers_point_to_the_leader() {
 fn a_client_learns_that_its_session_is_unknown() {
     let (mut world, _) = with_queue(12);
     let leader = world.wait_for_leader();
-    let write = ftqueue::Write::Push {
-        qid: QueueId(1),
-        item: 1,
-    };
-    let body = Request::Write {
-        session: SessionId { index: 999, nonce: 9 },
-        sequence: ftqueue::Sequence(1),
-        write,
-    };
+    let write = ftqueue::Write::Push { qid: QueueId(1), item: 1 };
+    let body = Request::Write { session: SessionId { index: 999, nonce: 9 }, sequence: ftqueue::Sequence(1), write };
     let asked = world.ask(leader, body);
     world.run_for(SECOND);
     assert_eq!(world.reply(asked), Some(Reply::SessionExpired));

@@ -11,17 +11,9 @@ use proptest::prelude::*;
 use raft_core::{Instant, Message, NodeId, RequestVote, Term};
 
 fn vote_request() -> Envelope {
-    let vote = RequestVote {
-        term: Term(7),
-        last_log_index: Default::default(),
-        last_log_term: Term(6),
-    };
+    let vote = RequestVote { term: Term(7), last_log_index: Default::default(), last_log_term: Term(6) };
     Envelope {
-        message: MessageId {
-            from: NodeId(3),
-            boot: 1,
-            number: 300,
-        },
+        message: MessageId { from: NodeId(3), boot: 1, number: 300 },
         epoch: Epoch(0),
         sent_at: Instant(1_000_000),
         deliver_at: Instant(1_008_000),
@@ -39,19 +31,10 @@ fn another_version_is_refused() {
     let mut bytes = codec::encode(&vote_request());
     bytes[0] += 1;
     let refused = codec::decode_envelope(&bytes).unwrap_err();
-    assert_eq!(
-        refused,
-        DecodeError::Version {
-            found: PROTOCOL_VERSION + 1,
-            ours: PROTOCOL_VERSION
-        }
-    );
+    assert_eq!(refused, DecodeError::Version { found: PROTOCOL_VERSION + 1, ours: PROTOCOL_VERSION });
     assert_eq!(
         refused.to_string(),
-        format!(
-            "version {}, but this build reads version {PROTOCOL_VERSION}",
-            PROTOCOL_VERSION + 1
-        )
+        format!("version {}, but this build reads version {PROTOCOL_VERSION}", PROTOCOL_VERSION + 1)
     );
 }
 
@@ -71,13 +54,7 @@ fn no_bytes_are_refused() {
 fn a_frame_that_is_too_long_is_refused_unread() {
     let bytes = vec![PROTOCOL_VERSION; FRAME_BYTES_MAX + 1];
     let refused = codec::decode_envelope(&bytes).unwrap_err();
-    assert_eq!(
-        refused,
-        DecodeError::TooLong {
-            bytes: FRAME_BYTES_MAX + 1,
-            bytes_max: FRAME_BYTES_MAX
-        }
-    );
+    assert_eq!(refused, DecodeError::TooLong { bytes: FRAME_BYTES_MAX + 1, bytes_max: FRAME_BYTES_MAX });
     const { assert!(FRAME_BYTES_MAX < MESSAGE_BYTES_MAX) };
 }
 
@@ -92,17 +69,12 @@ fn a_false_length_is_refused() {
 
 #[test]
 fn requests_and_replies_survive_the_codec() {
-    let request = ToNode::Request {
-        request: RequestId(9),
-        body: Request::Read(Read::Top { qid: QueueId(1) }),
-    };
+    let request = ToNode::Request { request: RequestId(9), body: Request::Read(Read::Top { qid: QueueId(1) }) };
     assert_eq!(codec::decode::<ToNode>(&codec::encode(&request)), Ok(request));
     for reply in [
         Reply::Answered(Ok(Answer::Item(i64::MIN))),
         Reply::Answered(Err(QueueError::Empty)),
-        Reply::NotLeader {
-            leader: Some(NodeId(2)),
-        },
+        Reply::NotLeader { leader: Some(NodeId(2)) },
         Reply::Busy,
     ] {
         assert_eq!(codec::decode::<Reply>(&codec::encode(&reply)), Ok(reply));

@@ -42,10 +42,7 @@ struct Answer {
 
 impl File {
     fn answering(answers: &[Answer]) -> File {
-        File {
-            answers: answers.iter().copied().collect(),
-            ..File::default()
-        }
+        File { answers: answers.iter().copied().collect(), ..File::default() }
     }
 }
 
@@ -62,10 +59,7 @@ impl RawFile for File {
         if self.dropped.is_some_and(|dropped| at as usize <= dropped) {
             self.dropped = None;
         }
-        let honest = Answer {
-            written: bytes.len(),
-            returned: bytes.len() as f64,
-        };
+        let honest = Answer { written: bytes.len(), returned: bytes.len() as f64 };
         let answer = self.answers.pop_front().unwrap_or(honest);
         let (at, written) = (at as usize, answer.written.min(bytes.len()));
         if written > 0 {
@@ -144,14 +138,8 @@ fn an_impossible_count_is_an_error() {
 
 #[test]
 fn a_file_that_never_takes_a_byte_is_an_error() {
-    let nothing = Answer {
-        written: 0,
-        returned: 0.0,
-    };
-    assert_eq!(
-        promise(File::answering(&[nothing; 1000])).unwrap_err(),
-        DiskError::NothingWritten
-    );
+    let nothing = Answer { written: 0, returned: 0.0 };
+    assert_eq!(promise(File::answering(&[nothing; 1000])).unwrap_err(), DiskError::NothingWritten);
     // After two such writes, the disk still tries again.
     let written = promise(File::answering(&[nothing, nothing])).expect("the third write takes all");
     assert_eq!(written.files()[0].bytes, b"promised");
@@ -159,23 +147,14 @@ fn a_file_that_never_takes_a_byte_is_an_error() {
 
 #[test]
 fn a_write_can_take_several_calls() {
-    let part = |written| Answer {
-        written,
-        returned: written as f64,
-    };
+    let part = |written| Answer { written, returned: written as f64 };
     let written = promise(File::answering(&[part(3), part(1)])).expect("all is written at last");
-    assert_eq!(
-        (&written.files()[0].bytes[..], written.files()[0].writes),
-        (&b"promised"[..], 3)
-    );
+    assert_eq!((&written.files()[0].bytes[..], written.files()[0].writes), (&b"promised"[..], 3));
 }
 
 #[test]
 fn a_file_that_is_too_short_is_an_error() {
-    let half_for_all = Answer {
-        written: 4,
-        returned: 8.0,
-    };
+    let half_for_all = Answer { written: 4, returned: 8.0 };
     let (found, expected) = (4, 8);
     let wrong = DiskError::WrongSize { found, expected };
     assert_eq!(promise(File::answering(&[half_for_all])).unwrap_err(), wrong);
@@ -183,10 +162,7 @@ fn a_file_that_is_too_short_is_an_error() {
     let mut gap = disk(File::answering(&[half_for_all]));
     gap.append(b"promised").expect("it says so");
     assert_eq!(gap.append(b"again").unwrap_err(), wrong);
-    let cut = File {
-        left_by_flush: Some(5),
-        ..File::default()
-    };
+    let cut = File { left_by_flush: Some(5), ..File::default() };
     let found = 5;
     assert_eq!(promise(cut).unwrap_err(), DiskError::WrongSize { found, expected });
 }
@@ -194,18 +170,10 @@ fn a_file_that_is_too_short_is_an_error() {
 /// After a failed flush, data can be in a cache only. It must be written again, because another flush alone would not make it durable.
 #[test]
 fn a_node_that_boots_writes_unconfirmed_data_again() {
-    let identity = Identity {
-        node: NodeId(1),
-        members: 3,
-        member_set: node::wal::MemberSet(0b1110),
-        epoch: Epoch(0),
-    };
+    let identity = Identity { node: NodeId(1), members: 3, member_set: node::wal::MemberSet(0b1110), epoch: Epoch(0) };
     let vote = |term| {
         let voted_for = Some(NodeId(1));
-        Some(HardState {
-            term: Term(term),
-            voted_for,
-        })
+        Some(HardState { term: Term(term), voted_for })
     };
     let (mut writer, mut file) = (Writer::new(identity, 0, 0), Vec::new());
     writer.batch(vote(1), None, &[], &mut file);
@@ -223,19 +191,11 @@ fn a_node_that_boots_writes_unconfirmed_data_again() {
             rules,
             compact_after: 100,
         };
-        let config = NodeConfig {
-            options: raft_core::Options::BASIC,
-            raft,
-            boot: 1,
-            epoch: Epoch(0),
-            links: Vec::new(),
-        };
+        let config =
+            NodeConfig { options: raft_core::Options::BASIC, raft, boot: 1, epoch: Epoch(0), links: Vec::new() };
         let mut out = NodeOutbox::default();
         Node::boot(config, [&file, &[]], Instant(0), &mut out).expect("the log is sound");
-        assert!(
-            out.sync.is_some(),
-            "and it is flushed before the node acknowledges anything"
-        );
+        assert!(out.sync.is_some(), "and it is flushed before the node acknowledges anything");
         out.open_disk.expect("a node that boots says where it goes on")
     };
     let open = opened(Rules::default());
@@ -243,17 +203,9 @@ fn a_node_that_boots_writes_unconfirmed_data_again() {
     let keep = whole as u64;
     assert_eq!(open, OpenDisk { file: 0, keep, again });
     // Confirmed data is not written again, so a long log does not slow down the boot.
-    let mut disk = disk(File {
-        bytes: file.clone(),
-        ..File::default()
-    });
-    disk.resume_at(&open)
-        .and_then(|()| disk.flush())
-        .expect("an honest file");
-    assert_eq!(
-        (&disk.files()[0].bytes[..], disk.files()[0].writes),
-        (&file[..whole], 1)
-    );
+    let mut disk = disk(File { bytes: file.clone(), ..File::default() });
+    disk.resume_at(&open).and_then(|()| disk.flush()).expect("an honest file");
+    assert_eq!((&disk.files()[0].bytes[..], disk.files()[0].writes), (&file[..whole], 1));
     let without = opened(Rules::without(Rule::RewriteAfterFailedFlush));
     assert!(without.again.is_empty(), "the rule can be switched off");
 }
@@ -265,10 +217,7 @@ const PARTS: [&[u8]; 4] = [b"promised ", b"waits ", b"and waits ", b"and comes"]
 fn data_waits_while_the_disk_is_full() {
     // The space can end before a write or within one.
     for room in 9..30 {
-        let mut disk = disk(File {
-            room: Some(room),
-            ..File::default()
-        });
+        let mut disk = disk(File { room: Some(room), ..File::default() });
         disk.append(PARTS[0]).expect("there is room");
         assert_eq!((disk.flush(), disk.out_of_space()), (Ok(true), None));
         for part in &PARTS[1..] {
@@ -277,11 +226,7 @@ fn data_waits_while_the_disk_is_full() {
         for _ in 0..3 {
             assert_eq!(disk.flush(), Ok(false), "a room of {room}");
             assert_eq!(disk.out_of_space(), Some("the disk is full"));
-            assert_eq!(
-                disk.files()[0].flushed,
-                PARTS[0],
-                "only flushed data was reported as flushed"
-            );
+            assert_eq!(disk.files()[0].flushed, PARTS[0], "only flushed data was reported as flushed");
         }
         disk.files_mut()[0].room = None;
         assert_eq!((disk.flush(), disk.out_of_space()), (Ok(true), None));
@@ -296,9 +241,7 @@ fn data_waits_while_the_disk_is_full() {
 #[test]
 fn data_is_written_again_after_a_flush_that_found_the_disk_full() {
     let mut disk = disk(File::default());
-    disk.append(PARTS[0])
-        .and_then(|()| disk.flush())
-        .expect("there is room");
+    disk.append(PARTS[0]).and_then(|()| disk.flush()).expect("there is room");
     disk.files_mut()[0].refuses = Some(Call::Flush);
     disk.append(PARTS[1]).expect("it is in a cache");
     assert_eq!(disk.flush(), Ok(false));
@@ -312,9 +255,7 @@ fn the_old_file_stays_complete_while_the_disk_is_too_full_for_a_snapshot() {
     for call in [Call::Truncate, Call::Flush] {
         for file in [0, 1] {
             let mut disk = disk(File::default());
-            disk.append(PARTS[0])
-                .and_then(|()| disk.flush())
-                .expect("there is room");
+            disk.append(PARTS[0]).and_then(|()| disk.flush()).expect("there is room");
             disk.files_mut()[file].refuses = Some(call);
             disk.files_mut()[1].room = ((call, file) == (Call::Truncate, 1)).then_some(3);
             disk.switch().expect("it waits");
@@ -332,16 +273,8 @@ fn the_old_file_stays_complete_while_the_disk_is_too_full_for_a_snapshot() {
 
 #[test]
 fn a_boot_on_a_full_disk_removes_nothing_that_may_be_acknowledged() {
-    let mut full = disk(File {
-        bytes: b"promised and perhaps torn".to_vec(),
-        room: Some(12),
-        ..File::default()
-    });
-    let open = OpenDisk {
-        file: 0,
-        keep: 20,
-        again: b"and perhaps"[..11].to_vec(),
-    };
+    let mut full = disk(File { bytes: b"promised and perhaps torn".to_vec(), room: Some(12), ..File::default() });
+    let open = OpenDisk { file: 0, keep: 20, again: b"and perhaps"[..11].to_vec() };
     full.resume_at(&open).expect("it waits");
     assert_eq!(full.flush(), Ok(false));
     assert_eq!(full.files()[0].bytes, b"promised and perhaps");
@@ -354,11 +287,7 @@ fn a_boot_on_a_full_disk_removes_nothing_that_may_be_acknowledged() {
 /// If the disk is full, the file that replaces all others can be written again completely.
 #[test]
 fn replacing_the_files_can_be_retried_on_a_full_disk() {
-    let mut full = disk(File {
-        bytes: b"of another time".to_vec(),
-        room: Some(5),
-        ..File::default()
-    });
+    let mut full = disk(File { bytes: b"of another time".to_vec(), room: Some(5), ..File::default() });
     let why = "the disk is full".to_owned();
     assert_eq!(full.replace(PARTS[0]), Err(DiskError::NoRoom { why }));
     full.files_mut()[0].room = None;

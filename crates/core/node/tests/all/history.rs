@@ -15,10 +15,7 @@ const THREE: NodeId = NodeId(3);
 /// Returns a cluster of three whose nodes boot as servers do. None runs yet.
 fn servers(seed: u64, is_understood: Option<bool>) -> World {
     let mut world = World::new(3, seed);
-    world.options = Options {
-        empty_disk: EmptyDisk::Unknown,
-        ..Options::of(Features::default())
-    };
+    world.options = Options { empty_disk: EmptyDisk::Unknown, ..Options::of(Features::default()) };
     world.naming = is_understood;
     world
 }
@@ -85,10 +82,7 @@ fn a_replaced_disk_elects_nobody_if_its_successor_was_named() {
             world.answer(client, "push 1 4");
         }
         let saved = Node::load(&world.node(ONE).save()).unwrap();
-        assert_eq!(
-            (saved.names_disks(), saved.queues().has_disks()),
-            (names_disks, names_disks)
-        );
+        assert_eq!((saved.names_disks(), saved.queues().has_disks()), (names_disks, names_disks));
         world.crash(TWO, Unflushed::Kept);
         world.answer(client, "push 1 5");
         world.crash(ONE, Unflushed::Kept);
@@ -114,10 +108,7 @@ fn without_the_rule_for_wiped_disks_a_named_member_still_gets_the_log() {
             world.step(id, NodeInput::NameDisks(true));
         }
         start(&mut world, &[THREE]);
-        let rules = Rules {
-            catch_up_after_wipe,
-            ..Rules::default()
-        };
+        let rules = Rules { catch_up_after_wipe, ..Rules::default() };
         world.step(THREE, NodeInput::SetRules(rules));
         rest(&mut world);
         assert!(world.node(THREE).queues().has_disks());
@@ -217,10 +208,7 @@ fn a_leader_accepts_no_command_until_the_name_is_committed() {
     world.run_until(world.now + Duration::from_millis(5_000), |world| first(world).is_some());
     let leader = first(&world).unwrap();
     let request = world.ask(leader, Request::OpenSession { nonce: 1 });
-    assert_eq!(
-        (world.reply(request), names(&world)),
-        (Some(Reply::Busy), vec![None; 3])
-    );
+    assert_eq!((world.reply(request), names(&world)), (Some(Reply::Busy), vec![None; 3]));
     // The name is in flight, and is saved with its messages.
     for id in world.running_nodes() {
         let saved = world.node(id).save();
@@ -246,10 +234,7 @@ fn a_cluster_with_data_gets_its_name_only_when_all_members_can_read_it() {
     world.crash(follower, Unflushed::Kept);
     let client = world.client();
     for is_understood in [false, true] {
-        let naming = Naming {
-            nonce: 9,
-            is_understood,
-        };
+        let naming = Naming { nonce: 9, is_understood };
         world.step(leader, NodeInput::NameHistory(Some(naming)));
         assert_eq!(world.answer(client, "push 1 2"), Answer::Pushed);
         assert_eq!(world.node(leader).history().is_some(), is_understood);

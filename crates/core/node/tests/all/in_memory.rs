@@ -71,16 +71,10 @@ fn the_copy_of_a_learner_is_kept_if_it_is_the_only_one_or_the_best() {
     for (seed, is_only) in (0..20).flat_map(|seed| [(seed, false), (seed, true)]) {
         let (mut world, ids) = filled(4, seed);
         let (behind, learner) = (ids[2], ids[3]);
-        let change = Change {
-            goals: vec![(learner, Standing::Learner)],
-            addresses: Vec::new(),
-        };
+        let change = Change { goals: vec![(learner, Standing::Learner)], addresses: Vec::new() };
         world.ask(ids[0], Request::Admin(Box::new(AdminRequest::ChangeMembers(change))));
         call(&mut world, &[]);
-        assert_eq!(
-            world.node(behind).view().configuration.standing(learner),
-            Standing::Learner
-        );
+        assert_eq!(world.node(behind).view().configuration.standing(learner), Standing::Learner);
         world.isolate(behind);
         call(&mut world, &["push 1 3"]);
         world.rejoin(behind);
@@ -130,14 +124,7 @@ fn a_copy_that_did_not_answer_follows_only_if_it_loses_nothing() {
             [1, 2, if follows { 9 } else { 3 }][..2 + usize::from(follows || is_better)]
         );
         // A snapshot does not show which entries it has replaced.
-        assert!(
-            if is_better {
-                !follows
-            } else {
-                follows || world.compact_after == 2
-            },
-            "seed {seed}"
-        );
+        assert!(if is_better { !follows } else { follows || world.compact_after == 2 }, "seed {seed}");
     }
 }
 

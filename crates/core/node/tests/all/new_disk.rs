@@ -47,10 +47,7 @@ fn leader_of_a_slow_disk() -> Node {
         }
     }
     for nonce in 0..REQUESTS {
-        let request = NodeInput::Request {
-            request: RequestId(nonce),
-            body: Request::OpenSession { nonce },
-        };
+        let request = NodeInput::Request { request: RequestId(nonce), body: Request::OpenSession { nonce } };
         step(&mut node, request);
     }
     node
@@ -77,11 +74,7 @@ fn a_delayed_write_is_in_the_new_file_once() {
         file.extend_from_slice(&out.disk);
         awaited = out.sync;
     }
-    assert_eq!(
-        node.view().commit_index.0,
-        1 + REQUESTS,
-        "everything is durable, and no write waits"
-    );
+    assert_eq!(node.view().commit_index.0, 1 + REQUESTS, "everything is durable, and no write waits");
     let (again, _) = Node::boot(config(2), [&file, &[]], now, &mut NodeOutbox::default()).unwrap();
     assert!(log(&again) == log(&node), "each entry is there once");
 }

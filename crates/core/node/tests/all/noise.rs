@@ -23,22 +23,12 @@ fn plausible() -> impl Strategy<Value = Message<Command>> {
     let term = || (0..4_u64).prop_map(Term);
     let index = || (0..8_u64).prop_map(LogIndex);
     let payload = prop_oneof![Just(Payload::NoOp), command().prop_map(Payload::Command)];
-    let entry = (1..4_u64, payload).prop_map(|(term, payload)| Entry {
-        term: Term(term),
-        payload,
-    });
+    let entry = (1..4_u64, payload).prop_map(|(term, payload)| Entry { term: Term(term), payload });
     let append = (term(), index(), term(), vec(entry, 0..4), index(), 0..3_u64).prop_map(
         |(term, prev_log_index, prev_log_term, mut entries, leader_commit, round)| {
             entries.sort_by_key(|entry| entry.term);
             let read_round = ReadRound(round);
-            AppendEntries {
-                term,
-                prev_log_index,
-                prev_log_term,
-                entries,
-                leader_commit,
-                read_round,
-            }
+            AppendEntries { term, prev_log_index, prev_log_term, entries, leader_commit, read_round }
         },
     );
     prop_oneof![
@@ -59,15 +49,7 @@ fn request() -> impl Strategy<Value = Request> {
             unreachable!("no client sends it")
         }
         Command::OpenSession { nonce } => Request::OpenSession { nonce },
-        Command::Write {
-            session,
-            sequence,
-            write,
-        } => Request::Write {
-            session,
-            sequence,
-            write,
-        },
+        Command::Write { session, sequence, write } => Request::Write { session, sequence, write },
     })
 }
 
@@ -76,40 +58,22 @@ fn input() -> impl Strategy<Value = NodeInput> {
     let arrive = (peer(), peer(), any::<bool>(), 0..2_000_000_u64, plausible()).prop_map(
         |(from, claimed, honest, deliver_us, frame)| {
             let from_claimed = if honest { from } else { claimed };
-            let message = MessageId {
-                from: from_claimed,
-                boot: 1,
-                number: 1,
-            };
-            let envelope = Envelope {
-                message,
-                epoch: Epoch(0),
-                sent_at: Instant(0),
-                deliver_at: Instant(deliver_us),
-                frame,
-            };
-            NodeInput::Arrive {
-                from,
-                bytes: codec::encode(&envelope),
-            }
+            let message = MessageId { from: from_claimed, boot: 1, number: 1 };
+            let envelope =
+                Envelope { message, epoch: Epoch(0), sent_at: Instant(0), deliver_at: Instant(deliver_us), frame };
+            NodeInput::Arrive { from, bytes: codec::encode(&envelope) }
         },
     );
-    let link = (
-        any::<u64>(),
-        any::<u64>(),
-        any::<f64>(),
-        any::<f64>(),
-        any::<bool>(),
-        any::<bool>(),
-    )
-        .prop_map(|(delay_us, jitter_us, loss, duplicate, reorder, cut)| LinkSettings {
+    let link = (any::<u64>(), any::<u64>(), any::<f64>(), any::<f64>(), any::<bool>(), any::<bool>()).prop_map(
+        |(delay_us, jitter_us, loss, duplicate, reorder, cut)| LinkSettings {
             delay_us,
             jitter_us,
             loss,
             duplicate,
             reorder,
             cut,
-        });
+        },
+    );
     let timing = (any::<u64>(), any::<u64>(), any::<u64>()).prop_map(|(min, max, heartbeat)| Timing {
         election_min: Duration(min),
         election_max: Duration(max),

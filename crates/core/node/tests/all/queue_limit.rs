@@ -12,12 +12,7 @@ const SECOND: Duration = Duration::from_millis(1_000);
 /// Asks the leader for the queues with these labels, all before the first is committed. Returns the last reply.
 fn create(world: &mut World, labels: std::ops::RangeInclusive<u64>) -> Option<Reply> {
     let leader = world.wait_for_leader();
-    let opening = world.ask(
-        leader,
-        Request::OpenSession {
-            nonce: *labels.start() + world.now.0,
-        },
-    );
+    let opening = world.ask(leader, Request::OpenSession { nonce: *labels.start() + world.now.0 });
     world.run_for(SECOND);
     let Some(Reply::SessionOpened(session)) = world.reply(opening) else {
         panic!("no session was opened");
@@ -25,9 +20,7 @@ fn create(world: &mut World, labels: std::ops::RangeInclusive<u64>) -> Option<Re
     let requests = labels.zip(1..).map(|(label, sequence)| Request::Write {
         session,
         sequence: Sequence(sequence),
-        write: Write::CreateQueue {
-            label: Label(label as i64),
-        },
+        write: Write::CreateQueue { label: Label(label as i64) },
     });
     let asked: Vec<_> = requests.map(|request| world.ask(leader, request)).collect();
     world.run_for(SECOND);
@@ -41,8 +34,7 @@ fn created(qid: u64) -> Option<Reply> {
 /// Returns how many entries of a node's log raise the limit.
 fn raises(world: &World, id: NodeId) -> usize {
     let log = world.node(id).view().log.iter();
-    log.filter(|entry| entry.payload == Payload::Command(Command::RaiseQueueLimit))
-        .count()
+    log.filter(|entry| entry.payload == Payload::Command(Command::RaiseQueueLimit)).count()
 }
 
 fn snapshot_version(world: &World, id: NodeId) -> u8 {
@@ -105,10 +97,7 @@ fn the_limit_stays_while_a_member_cannot_raise_it() {
     world.crash_all(Unflushed::Lost);
     world.start_all();
     let client = world.client();
-    assert_eq!(
-        world.error(client, &format!("get_qid {}", FIRST + 1)),
-        QueueError::NoSuchLabel
-    );
+    assert_eq!(world.error(client, &format!("get_qid {}", FIRST + 1)), QueueError::NoSuchLabel);
 }
 
 #[test]

@@ -51,11 +51,7 @@ fn any_instant_can_be_rebuilt() {
             }
             let incarnation = world.incarnation(id);
             let again = incarnation.replay(steps).unwrap();
-            assert_eq!(
-                shape(&again, at),
-                then,
-                "seed {seed}: {id} at {at}, after {steps} steps"
-            );
+            assert_eq!(shape(&again, at), then, "seed {seed}: {id} at {at}, after {steps} steps");
             let saved = again.save();
             let mut loaded = Node::load(&saved).unwrap();
             assert_eq!(loaded.save(), saved);
@@ -98,11 +94,6 @@ fn a_rebuilt_node_continues_like_the_original() {
     assert_eq!(again, incarnation);
     // An earlier instant has fewer entries.
     assert!(
-        incarnation
-            .replay(incarnation.steps_until(middle))
-            .unwrap()
-            .view()
-            .last_index()
-            < whole.view().last_index()
+        incarnation.replay(incarnation.steps_until(middle)).unwrap().view().last_index() < whole.view().last_index()
     );
 }

@@ -11,22 +11,15 @@ use raft_core::{HardState, LogIndex, Machine as _, NodeId, Payload, Rules, Term}
 fn recovered(release: &str, node: u8) -> Recovered {
     let released = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../tests/released");
     let folder = format!("{released}/{release}/opfs/ftqueue/cluster-0-n5");
-    let identity = Identity {
-        node: NodeId(node),
-        members: 5,
-        member_set: node::wal::MemberSet(0b11_1110),
-        epoch: Epoch(0),
-    };
+    let identity =
+        Identity { node: NodeId(node), members: 5, member_set: node::wal::MemberSet(0b11_1110), epoch: Epoch(0) };
     let [first, second] = ["", ".other"].map(|which| fs::read(format!("{folder}/node-{node}{which}.wal")).unwrap());
     node::wal::recover(identity, [&first, &second]).unwrap()
 }
 
 /// Applies the snapshot and then the log. Returns the index of the last entry with the queues.
 fn applied(recovered: &Recovered) -> (LogIndex, Replica) {
-    let snapshot = recovered
-        .snapshot
-        .as_ref()
-        .expect("the run had a snapshot every 10 entries");
+    let snapshot = recovered.snapshot.as_ref().expect("the run had a snapshot every 10 entries");
     let (_, state) = snapshot.contents().unwrap();
     let mut replica = Replica::new(&Rules::default()).restored(state).unwrap();
     let mut index = snapshot.last_included_index;
@@ -78,19 +71,12 @@ fn the_browser_s_files_of_each_release_have_every_vote_entry_and_queue() {
         ("2bcf36b9", 6, 1, None, 47, 26),
     ] {
         let recovered = recovered(release, node);
-        let hard_state = HardState {
-            term: Term(term),
-            voted_for: voted_for.map(NodeId),
-        };
+        let hard_state = HardState { term: Term(term), voted_for: voted_for.map(NodeId) };
         assert_eq!(recovered.hard_state, hard_state, "{release}, node {node}");
         let (last, replica) = applied(&recovered);
         assert_eq!(last, LogIndex(last_index), "{release}, node {node}");
-        let answers = [
-            Read::Qsize { qid: QueueId(1) },
-            Read::Top { qid: QueueId(1) },
-            Read::Qsize { qid: QueueId(2) },
-        ]
-        .map(|read| replica.queues().read(&read));
+        let answers = [Read::Qsize { qid: QueueId(1) }, Read::Top { qid: QueueId(1) }, Read::Qsize { qid: QueueId(2) }]
+            .map(|read| replica.queues().read(&read));
         assert_eq!(
             answers,
             [Ok(Answer::Size(size)), Ok(Answer::Item(6)), Ok(Answer::Size(2))],

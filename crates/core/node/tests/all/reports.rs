@@ -52,11 +52,7 @@ fn vote_request(from: NodeId, number: u64, deliver_at: Instant) -> Vec<u8> {
 
 fn append(deliver_at: Instant, entries: Vec<Entry<Command>>) -> Vec<u8> {
     codec::encode(&Envelope {
-        message: MessageId {
-            from: PEER,
-            boot: 1,
-            number: 1,
-        },
+        message: MessageId { from: PEER, boot: 1, number: 1 },
         epoch: Epoch::default(),
         sent_at: Instant(0),
         deliver_at,
@@ -170,38 +166,19 @@ fn invalid_frames_change_nothing() {
     trailing.push(0);
     let mut newer = good.clone();
     newer[0] = node::protocol::PROTOCOL_VERSION + 1;
-    let frames = [
-        vec![],
-        vec![0xff; 40],
-        good[..good.len() - 1].to_vec(),
-        trailing,
-        newer,
-        vec![1; 2 << 20],
-    ];
+    let frames = [vec![], vec![0xff; 40], good[..good.len() - 1].to_vec(), trailing, newer, vec![1; 2 << 20]];
     let count = frames.len() as u64;
     for bytes in frames {
         world.step(NODE, NodeInput::Arrive { from: PEER, bytes });
     }
-    assert_eq!(
-        world.node(NODE).status(),
-        Status {
-            bad_frames: count,
-            ..before
-        }
-    );
-    let reasons: Vec<String> = dropped(events(&mut world, NODE))
-        .iter()
-        .map(ToString::to_string)
-        .collect();
+    assert_eq!(world.node(NODE).status(), Status { bad_frames: count, ..before });
+    let reasons: Vec<String> = dropped(events(&mut world, NODE)).iter().map(ToString::to_string).collect();
     assert_eq!(reasons[0], "the frame cannot be decoded: no bytes");
     assert_eq!(
         reasons[1],
         format!("the frame cannot be decoded: version 255, but this build reads version {PROTOCOL_VERSION}")
     );
-    assert_eq!(
-        reasons[3],
-        "the frame cannot be decoded: 1 bytes after the end of the message"
-    );
+    assert_eq!(reasons[3], "the frame cannot be decoded: 1 bytes after the end of the message");
     assert_eq!(reasons.len() as u64, count);
     assert_eq!(world.leader(), Some(leader));
 }
@@ -245,10 +222,7 @@ fn messages_come_before_timers() {
     world.now = world.now + SECOND;
     world.step(NODE, NodeInput::Tick);
     let status = world.node(NODE).status();
-    assert_eq!(
-        (status.role, status.term, status.leader),
-        (Role::Follower, Term(1), Some(PEER))
-    );
+    assert_eq!((status.role, status.term, status.leader), (Role::Follower, Term(1), Some(PEER)));
     assert_eq!(status.voted_for, None, "it did not become a candidate itself");
     assert!(status.deadline > world.now);
 }
@@ -269,24 +243,12 @@ fn a_cut_link_stops_messages_in_flight() {
 fn messages_in_flight_are_limited_for_each_peer() {
     let mut world = World::new(3, 1);
     world.start(NODE).unwrap();
-    let bytes = append(
-        Instant::NEVER,
-        vec![
-            Entry {
-                term: Term(1),
-                payload: Payload::NoOp
-            };
-            20_000
-        ],
-    );
+    let bytes = append(Instant::NEVER, vec![Entry { term: Term(1), payload: Payload::NoOp }; 20_000]);
     let fit = WAITING_BYTES_MAX / bytes.len();
     for _ in 0..fit + 3 {
         arrive(&mut world, PEER, bytes.clone());
     }
-    assert_eq!(
-        dropped(events(&mut world, NODE)),
-        [DropReason::Full, DropReason::Full, DropReason::Full]
-    );
+    assert_eq!(dropped(events(&mut world, NODE)), [DropReason::Full, DropReason::Full, DropReason::Full]);
     // The limit does not affect another peer.
     let now = world.now;
     arrive(&mut world, NodeId(3), vote_request(NodeId(3), 1, now));
@@ -300,9 +262,7 @@ fn open_requests_are_limited() {
     world.run_for(SECOND);
     world.isolate(leader);
     let read = Request::Read(Read::Top { qid: QueueId(1) });
-    let asked: Vec<_> = (0..=PENDING_REQUESTS_MAX)
-        .map(|_| world.ask(leader, read.clone()))
-        .collect();
+    let asked: Vec<_> = (0..=PENDING_REQUESTS_MAX).map(|_| world.ask(leader, read.clone())).collect();
     assert_eq!(world.reply(asked[0]), None);
     assert_eq!(world.reply(asked[PENDING_REQUESTS_MAX]), Some(Reply::Busy));
 }
@@ -322,27 +282,12 @@ fn lines_of_the_activity_log_are_readable() {
     let leader = world.wait_for_leader();
     let now = world.now;
     let report = world.node_mut(leader).take_report(now).unwrap();
-    let lines: Vec<String> = report
-        .events
-        .iter()
-        .map(|(at, event)| {
-            ActivityLine {
-                at: *at,
-                node: leader,
-                event,
-            }
-            .to_string()
-        })
-        .collect();
+    let lines: Vec<String> =
+        report.events.iter().map(|(at, event)| ActivityLine { at: *at, node: leader, event }.to_string()).collect();
     let text = lines.join("\n");
+    assert!(lines.iter().all(|line| line.contains(&format!(" s  {leader}  "))), "{text}");
     assert!(
-        lines.iter().all(|line| line.contains(&format!(" s  {leader}  "))),
-        "{text}"
-    );
-    assert!(
-        lines
-            .iter()
-            .any(|line| line.contains(": RequestVote of term 1, log up to index 0 of term 0 (arrives at ")),
+        lines.iter().any(|line| line.contains(": RequestVote of term 1, log up to index 0 of term 0 (arrives at ")),
         "{text}"
     );
     assert!(lines.iter().any(|line| line.contains("bytes to disk")), "{text}");
@@ -362,10 +307,7 @@ fn a_description_is_readable_json() {
     assert_eq!(json["node"], leader.0);
     assert_eq!(json["role"], "Leader");
     assert_eq!(json["commit_index"], 4);
-    assert_eq!(
-        json["queues"],
-        serde_json::json!([{ "label": 7, "qid": 1, "size": 1, "items": [42] }])
-    );
+    assert_eq!(json["queues"], serde_json::json!([{ "label": 7, "qid": 1, "size": 1, "items": [42] }]));
     let term = description.term.0;
     assert_eq!(
         json["log"][0],
@@ -382,8 +324,5 @@ fn a_description_is_readable_json() {
             "index": 4, "term": term, "command": "push 1 42", "session": session, "sequence": 2, "committed": true
         })
     );
-    assert_eq!(
-        serde_json::from_value::<node::protocol::Description>(json).unwrap(),
-        description
-    );
+    assert_eq!(serde_json::from_value::<node::protocol::Description>(json).unwrap(), description);
 }

@@ -13,12 +13,8 @@ use raft_core::{
     COMPACT_AFTER_ENTRIES, Duration, Entry, HardState, LogIndex, NodeId, Payload, Rules, Snapshot, Term, Timing,
 };
 
-const IDENTITY: Identity = Identity {
-    node: NodeId(2),
-    members: 3,
-    member_set: node::wal::MemberSet(0b1110),
-    epoch: Epoch(1),
-};
+const IDENTITY: Identity =
+    Identity { node: NodeId(2), members: 3, member_set: node::wal::MemberSet(0b1110), epoch: Epoch(1) };
 
 /// The platform of a node that never gets further than its boot.
 struct Alone;
@@ -44,15 +40,9 @@ impl Platform for Alone {
 
 /// Returns a complete log file.
 fn log_of(identity: Identity, snapshot: Option<&Snapshot>, terms: &[u64]) -> Vec<u8> {
-    let entry = |term: &u64| Entry::<Command> {
-        term: Term(*term),
-        payload: Payload::NoOp,
-    };
+    let entry = |term: &u64| Entry::<Command> { term: Term(*term), payload: Payload::NoOp };
     let log: Vec<_> = terms.iter().map(entry).collect();
-    let hard_state = HardState {
-        term: Term(5),
-        voted_for: None,
-    };
+    let hard_state = HardState { term: Term(5), voted_for: None };
     let mut file = Vec::new();
     Writer::new(identity, 0, 0).whole(snapshot, hard_state, &log, &mut file);
     file
@@ -96,14 +86,7 @@ fn only_lost_data_is_to_be_wiped() {
 
     let mut flipped = intact.clone();
     flipped[HEADER_BYTES + RECORD_HEAD_BYTES] ^= 1;
-    let before_rollback = log_of(
-        Identity {
-            epoch: Epoch(0),
-            ..IDENTITY
-        },
-        None,
-        &[1],
-    );
+    let before_rollback = log_of(Identity { epoch: Epoch(0), ..IDENTITY }, None, &[1]);
     let decreasing_terms = log_of(IDENTITY, None, &[2, 1]);
     for (file, problem) in [
         (&flipped, "its checksum is wrong"),
@@ -132,26 +115,10 @@ fn intact_data_is_not_to_be_wiped() {
     let of = |identity| log_of(identity, None, &[1]);
     let (node, members, epoch) = (NodeId(3), 5, Epoch(2));
     for (file, problem, advice) in [
-        (
-            newer,
-            "but this build reads version",
-            "the version of FTQueue that wrote",
-        ),
-        (
-            newer_snapshot,
-            "the snapshot contains no valid state",
-            "the version of FTQueue that wrote",
-        ),
-        (
-            of(Identity { node, ..IDENTITY }),
-            "it belongs to Node 3",
-            "Use the configuration",
-        ),
-        (
-            of(Identity { members, ..IDENTITY }),
-            "a cluster of 5",
-            "Use the configuration",
-        ),
+        (newer, "but this build reads version", "the version of FTQueue that wrote"),
+        (newer_snapshot, "the snapshot contains no valid state", "the version of FTQueue that wrote"),
+        (of(Identity { node, ..IDENTITY }), "it belongs to Node 3", "Use the configuration"),
+        (of(Identity { members, ..IDENTITY }), "a cluster of 5", "Use the configuration"),
         (of(Identity { epoch, ..IDENTITY }), "epoch 2", "Use the configuration"),
     ] {
         let (why, remedy) = refusal(&file);
@@ -163,10 +130,7 @@ fn intact_data_is_not_to_be_wiped() {
 /// The log has nothing to do with it.
 #[test]
 fn a_node_with_impossible_timers_keeps_its_data() {
-    let timing = Timing {
-        heartbeat: Duration(0),
-        ..Timing::default()
-    };
+    let timing = Timing { heartbeat: Duration(0), ..Timing::default() };
     let (why, remedy) = start(&log_of(IDENTITY, None, &[1]), timing).unwrap_err();
     assert!(why.contains("heartbeat interval is 0"), "{why}");
     assert_eq!(remedy, Remedy::Restart);

@@ -13,12 +13,8 @@ use proptest::collection::vec;
 use proptest::prelude::*;
 use raft_core::{Entry, HardState, LogIndex, Machine as _, NodeId, Payload, Snapshot, Term};
 
-const IDENTITY: Identity = Identity {
-    node: NodeId(3),
-    members: 5,
-    member_set: node::wal::MemberSet(0b11_1110),
-    epoch: Epoch(0),
-};
+const IDENTITY: Identity =
+    Identity { node: NodeId(3), members: 5, member_set: node::wal::MemberSet(0b11_1110), epoch: Epoch(0) };
 
 /// Reads a log that is still in its first file, while the other is empty.
 fn recover(identity: Identity, file: &[u8]) -> Result<Recovered, Damage> {
@@ -44,25 +40,17 @@ struct State {
 impl History {
     fn new() -> History {
         let states = vec![(0, State::default())];
-        History {
-            writer: Writer::new(IDENTITY, 0, 0),
-            file: Vec::new(),
-            states,
-            acknowledged: 0,
-        }
+        History { writer: Writer::new(IDENTITY, 0, 0), file: Vec::new(), states, acknowledged: 0 }
     }
 
     fn batch(&mut self, hard_state: Option<HardState>, truncate_from: Option<u64>, append: Vec<Entry<Command>>) {
         if self.file.is_empty() {
             self.states.push((HEADER_BYTES, State::default()));
         }
-        self.writer
-            .batch(hard_state, truncate_from.map(LogIndex), &append, &mut self.file);
+        self.writer.batch(hard_state, truncate_from.map(LogIndex), &append, &mut self.file);
         let mut state = self.state().clone();
         state.hard_state = hard_state.unwrap_or(state.hard_state);
-        state
-            .log
-            .truncate(truncate_from.map_or(state.log.len(), |from| from as usize - 1));
+        state.log.truncate(truncate_from.map_or(state.log.len(), |from| from as usize - 1));
         state.log.extend(append);
         self.states.push((self.file.len(), state));
     }
@@ -80,40 +68,23 @@ impl History {
 
     /// Returns the last state whose record ends within `bytes`.
     fn state_within(&self, bytes: usize) -> &State {
-        let (_, state) = self
-            .states
-            .iter()
-            .rfind(|(end, _)| *end <= bytes)
-            .expect("the empty file is within any");
+        let (_, state) = self.states.iter().rfind(|(end, _)| *end <= bytes).expect("the empty file is within any");
         state
     }
 }
 
 fn state(recovered: Recovered) -> State {
-    State {
-        hard_state: recovered.hard_state,
-        log: recovered.log,
-    }
+    State { hard_state: recovered.hard_state, log: recovered.log }
 }
 
 fn voted(term: u64, vote: u8) -> Option<HardState> {
-    Some(HardState {
-        term: Term(term),
-        voted_for: Some(NodeId(vote)),
-    })
+    Some(HardState { term: Term(term), voted_for: Some(NodeId(vote)) })
 }
 
 fn push(term: u64, item: i64) -> Entry<Command> {
     let write = Write::Push { qid: QueueId(1), item };
-    let command = Command::Write {
-        session: SessionId { index: 2, nonce: 3 },
-        sequence: Sequence(item as u64),
-        write,
-    };
-    Entry {
-        term: Term(term),
-        payload: Payload::Command(command),
-    }
+    let command = Command::Write { session: SessionId { index: 2, nonce: 3 }, sequence: Sequence(item as u64), write };
+    Entry { term: Term(term), payload: Payload::Command(command) }
 }
 
 /// Creates a log with two terms, a conflict, three flushes, and a last batch that was never acknowledged.
@@ -137,17 +108,8 @@ fn a_written_log_can_be_read() {
     assert_eq!(recovered.valid_bytes, history.file.len() as u64);
     assert_eq!(recovered.dropped_bytes, 0);
     assert_eq!(recovered.records, 8);
-    assert_eq!(
-        recovered.hard_state,
-        HardState {
-            term: Term(2),
-            voted_for: Some(NodeId(5))
-        }
-    );
-    assert_eq!(
-        recovered.log,
-        [push(1, 1), push(1, 2), push(2, 30), push(2, 40), push(2, 50)]
-    );
+    assert_eq!(recovered.hard_state, HardState { term: Term(2), voted_for: Some(NodeId(5)) });
+    assert_eq!(recovered.log, [push(1, 1), push(1, 2), push(2, 30), push(2, 40), push(2, 50)]);
 }
 
 #[test]
@@ -162,11 +124,7 @@ fn a_log_that_is_cut_at_any_byte_can_be_read() {
     for cut in 0..=history.file.len() {
         let recovered =
             recover(IDENTITY, &history.file[..cut]).unwrap_or_else(|damage| panic!("cut at {cut}: {damage}"));
-        assert_eq!(
-            recovered.valid_bytes + recovered.dropped_bytes,
-            cut as u64,
-            "cut at {cut}"
-        );
+        assert_eq!(recovered.valid_bytes + recovered.dropped_bytes, cut as u64, "cut at {cut}");
         let found = state(recovered);
         assert_eq!(&found, history.state_within(cut), "cut at {cut}");
         if cut >= history.acknowledged {
@@ -217,30 +175,17 @@ fn every_flipped_bit_is_harmless_or_noticed() {
 fn flip_and_recover(history: &History, bit: usize) -> Result<State, Damage> {
     let mut file = history.file.clone();
     file[bit / 8] ^= 1 << (bit % 8);
-    let begin = history
-        .states
-        .iter()
-        .map(|(end, _)| *end)
-        .rfind(|end| *end <= bit / 8)
-        .unwrap();
+    let begin = history.states.iter().map(|(end, _)| *end).rfind(|end| *end <= bit / 8).unwrap();
     let outcome = recover(IDENTITY, &file).map(state);
     match &outcome {
         Ok(found) if bit / 8 < HEADER_BYTES => assert_eq!(found, history.state(), "bit {bit}"),
         Ok(found) => {
-            assert!(
-                begin >= history.acknowledged,
-                "byte {} was acknowledged, and its damage accepted",
-                bit / 8
-            );
+            assert!(begin >= history.acknowledged, "byte {} was acknowledged, and its damage accepted", bit / 8);
             assert_eq!(found, history.state_within(begin), "bit {bit}");
         }
         Err(damage) => {
             assert_eq!(damage.offset, begin as u64, "bit {bit}: {damage}");
-            let record = history
-                .states
-                .iter()
-                .filter(|(end, _)| *end <= begin && *end > 0)
-                .count();
+            let record = history.states.iter().filter(|(end, _)| *end <= begin && *end > 0).count();
             assert_eq!(damage.record, record as u64, "bit {bit}: {damage}");
         }
     }
@@ -254,15 +199,7 @@ fn a_damaged_acknowledged_record_is_named() {
     let third = history.states[4].0;
     file[third + RECORD_HEAD_BYTES + 2] ^= 0x10;
     let damage = recover(IDENTITY, &file).unwrap_err();
-    assert_eq!(
-        damage,
-        Damage {
-            file: 0,
-            record: 4,
-            offset: third as u64,
-            what: Flaw::Checksum
-        }
-    );
+    assert_eq!(damage, Damage { file: 0, record: 4, offset: third as u64, what: Flaw::Checksum });
     let message = format!(
         "the write-ahead log is damaged: record 4, at byte {third}, was acknowledged, but its checksum is wrong"
     );
@@ -301,10 +238,7 @@ fn a_copy_of_a_record_elsewhere_is_ignored() {
     let mut file = history.file.clone();
     file.extend_from_within(begin..end);
     let recovered = recover(IDENTITY, &file).unwrap();
-    assert_eq!(
-        (recovered.valid_bytes, recovered.dropped_bytes),
-        (end as u64, (end - begin) as u64)
-    );
+    assert_eq!((recovered.valid_bytes, recovered.dropped_bytes), (end as u64, (end - begin) as u64));
     assert_eq!(&state(recovered), history.state());
 }
 
@@ -313,13 +247,7 @@ fn a_foreign_log_is_refused() {
     let file = history().file;
     let refusal = |identity, file: &[u8]| recover(identity, file).unwrap_err().to_string();
     assert_eq!(
-        refusal(
-            Identity {
-                node: NodeId(4),
-                ..IDENTITY
-            },
-            &file
-        ),
+        refusal(Identity { node: NodeId(4), ..IDENTITY }, &file),
         "the write-ahead log cannot be used: it belongs to Node 3, and this is Node 4"
     );
     assert_eq!(
@@ -337,10 +265,7 @@ fn a_log_of_another_epoch_is_refused() {
     let epoch = Epoch(1);
     let refused = recover(Identity { epoch, ..IDENTITY }, &history().file).unwrap_err();
     let (found, ours) = (Epoch(0), epoch);
-    assert_eq!(
-        (refused.record, refused.what.clone()),
-        (0, Flaw::OtherEpoch { found, ours })
-    );
+    assert_eq!((refused.record, refused.what.clone()), (0, Flaw::OtherEpoch { found, ours }));
     assert_eq!(
         refused.to_string(),
         "the write-ahead log cannot be used: it belongs to epoch 0 of the cluster, and this is epoch 1"
@@ -375,9 +300,7 @@ fn a_newer_log_is_refused() {
 #[test]
 fn a_batch_that_is_too_long_for_a_record_takes_several() {
     let mut history = History::new();
-    let entries: Vec<_> = (0..RECORD_ENTRIES_MAX as i64 * 2 + 1)
-        .map(|item| push(1, i64::MIN + item))
-        .collect();
+    let entries: Vec<_> = (0..RECORD_ENTRIES_MAX as i64 * 2 + 1).map(|item| push(1, i64::MIN + item)).collect();
     history.batch(voted(1, 3), None, entries.clone());
     let recovered = recover(IDENTITY, &history.file).unwrap();
     assert_eq!(recovered.records, 3);
@@ -387,11 +310,7 @@ fn a_batch_that_is_too_long_for_a_record_takes_several() {
 /// An action of a node on its log. Numbers are reduced to the range that the log allows.
 #[derive(Clone, Debug)]
 enum Action {
-    Batch {
-        hard_state: Option<HardState>,
-        truncate: Option<u64>,
-        append: Vec<Entry<Command>>,
-    },
+    Batch { hard_state: Option<HardState>, truncate: Option<u64>, append: Vec<Entry<Command>> },
     Flushed,
 }
 
@@ -411,11 +330,7 @@ fn history_of(actions: Vec<Action>) -> History {
     let mut history = History::new();
     for action in actions {
         match action {
-            Action::Batch {
-                hard_state,
-                truncate,
-                append,
-            } => {
+            Action::Batch { hard_state, truncate, append } => {
                 let last = history.state().log.len() as u64;
                 history.batch(hard_state, truncate.map(|from| from % (last + 1) + 1), append);
             }
@@ -478,38 +393,20 @@ fn rewritten(snapshot: &Snapshot) -> Rewritten {
     let mut second = Vec::new();
     let mut writer = first.writer.clone();
     writer.start_new_file(snapshot, hard_state, &log[2..], &mut second);
-    Rewritten {
-        first,
-        sealed: second.len(),
-        second,
-        writer,
-    }
+    Rewritten { first, sealed: second.len(), second, writer }
 }
 
 #[test]
 fn a_snapshot_replaces_the_entries_before_it() {
     let snapshot = snapshot();
-    let Rewritten {
-        first,
-        mut second,
-        mut writer,
-        ..
-    } = rewritten(&snapshot);
+    let Rewritten { first, mut second, mut writer, .. } = rewritten(&snapshot);
     writer.acknowledge(writer.written(), &mut second);
     writer.batch(None, Some(LogIndex(5)), &[push(2, 60), push(2, 70)], &mut second);
     // The first file can be emptied already or not, and the files can be in either order.
-    for files in [
-        [&first.file[..], &second[..]],
-        [&[], &second],
-        [&second, &first.file],
-        [&second, &[]],
-    ] {
+    for files in [[&first.file[..], &second[..]], [&[], &second], [&second, &first.file], [&second, &[]]] {
         let found = node::wal::recover(IDENTITY, files).unwrap();
         assert_eq!(files[found.file], second);
-        assert_eq!(
-            (found.generation, found.valid_bytes),
-            (writer.generation(), writer.written())
-        );
+        assert_eq!((found.generation, found.valid_bytes), (writer.generation(), writer.written()));
         assert_eq!((found.dropped_bytes, found.snapshot_index()), (0, LogIndex(2)));
         assert_eq!(found.hard_state, first.state().hard_state);
         assert_eq!(found.log, [push(2, 30), push(2, 40), push(2, 60), push(2, 70)]);
@@ -519,13 +416,8 @@ fn a_snapshot_replaces_the_entries_before_it() {
 
 #[test]
 fn a_new_file_without_a_seal_does_not_count() {
-    let small = Snapshot {
-        data: vec![7; 300],
-        ..snapshot()
-    };
-    let Rewritten {
-        first, second, sealed, ..
-    } = rewritten(&small);
+    let small = Snapshot { data: vec![7; 300], ..snapshot() };
+    let Rewritten { first, second, sealed, .. } = rewritten(&small);
     for cut in 0..=sealed {
         let found = node::wal::recover(IDENTITY, [&first.file, &second[..cut]]).unwrap();
         if cut == sealed {
@@ -550,16 +442,8 @@ fn a_new_file_without_a_seal_does_not_count() {
 
 #[test]
 fn a_flipped_bit_in_a_new_file_is_noticed() {
-    let small = Snapshot {
-        data: vec![7; 60],
-        ..snapshot()
-    };
-    let Rewritten {
-        first,
-        mut second,
-        sealed,
-        mut writer,
-    } = rewritten(&small);
+    let small = Snapshot { data: vec![7; 60], ..snapshot() };
+    let Rewritten { first, mut second, sealed, mut writer } = rewritten(&small);
     for bit in 0..sealed * 8 {
         let mut flipped = second.clone();
         flipped[bit / 8] ^= 1 << (bit % 8);
@@ -584,10 +468,7 @@ fn a_flipped_bit_in_a_new_file_is_noticed() {
 
 #[test]
 fn generations_wrap_around() {
-    let small = Snapshot {
-        data: vec![7],
-        ..snapshot()
-    };
+    let small = Snapshot { data: vec![7], ..snapshot() };
     let mut files = [history().file, Vec::new()];
     let mut writer = Writer::new(IDENTITY, 0, files[0].len() as u64);
     for turn in 1..600 {
@@ -602,10 +483,7 @@ fn generations_wrap_around() {
 
 #[test]
 fn a_snapshot_is_only_valid_at_the_start_of_a_new_file() {
-    let Rewritten { second, sealed, .. } = rewritten(&Snapshot {
-        data: vec![7; 60],
-        ..snapshot()
-    });
+    let Rewritten { second, sealed, .. } = rewritten(&Snapshot { data: vec![7; 60], ..snapshot() });
     // The same records follow the header of a first file.
     let mut first = History::new();
     first.batch(voted(1, 3), None, vec![]);
@@ -635,48 +513,28 @@ struct Held {
 
 impl Held {
     fn of(found: &Recovered) -> Held {
-        Held {
-            hard_state: found.hard_state,
-            snapshot: found.snapshot.clone(),
-            log: found.log.clone(),
-        }
+        Held { hard_state: found.hard_state, snapshot: found.snapshot.clone(), log: found.log.clone() }
     }
 }
 
 /// Returns every state of the two files while a snapshot replaces the start of the log.
 fn stages() -> Vec<Stage> {
-    let small = Snapshot {
-        data: vec![7; 40],
-        ..snapshot()
-    };
+    let small = Snapshot { data: vec![7; 40], ..snapshot() };
     let mut first = history();
     first.flushed();
-    let before = Held {
-        hard_state: first.state().hard_state,
-        snapshot: None,
-        log: first.state().log.clone(),
-    };
+    let before = Held { hard_state: first.state().hard_state, snapshot: None, log: first.state().log.clone() };
     let mut writer = first.writer.clone();
     let mut second = Vec::new();
     writer.start_new_file(&small, before.hard_state, &before.log[2..], &mut second);
     let sealed = second.len();
-    let mut after = Held {
-        snapshot: Some(small.clone()),
-        log: before.log[2..].to_vec(),
-        ..before.clone()
-    };
+    let mut after = Held { snapshot: Some(small.clone()), log: before.log[2..].to_vec(), ..before.clone() };
     let stage = |name: String, files: [&[u8]; 2], acknowledged: &Held, latest: &Held| Stage {
         name,
         files: files.map(<[u8]>::to_vec),
         acknowledged: acknowledged.clone(),
         latest: latest.clone(),
     };
-    let mut stages = vec![stage(
-        "only the first file".into(),
-        [&first.file, &[]],
-        &before,
-        &before,
-    )];
+    let mut stages = vec![stage("only the first file".into(), [&first.file, &[]], &before, &before)];
     for begun in 1..=sealed {
         let name = format!("second file started with {begun} bytes of {sealed}");
         let latest = if begun == sealed { &after } else { &before };
@@ -688,20 +546,10 @@ fn stages() -> Vec<Stage> {
     writer.acknowledge(writer.written(), &mut second);
     after.hard_state = voted(3, 1).unwrap_or_default();
     after.log.push(push(3, 60));
-    stages.push(stage(
-        "more records in the second file".into(),
-        [&[], &second],
-        &after,
-        &after,
-    ));
+    stages.push(stage("more records in the second file".into(), [&[], &second], &after, &after));
     let mut third = Vec::new();
     writer.start_new_file(&small, after.hard_state, &after.log, &mut third);
-    stages.push(stage(
-        "first file started again".into(),
-        [&third[..third.len() - 3], &second],
-        &after,
-        &after,
-    ));
+    stages.push(stage("first file started again".into(), [&third[..third.len() - 3], &second], &after, &after));
     writer.acknowledge(writer.written(), &mut third);
     stages.push(stage("second file emptied".into(), [&third, &[]], &after, &after));
     stages
@@ -716,12 +564,7 @@ fn recover_both(files: &[Vec<u8>; 2]) -> Result<Recovered, Damage> {
 fn no_flipped_bit_in_either_file_makes_a_node_forget() {
     let (mut read, mut refused) = (0, 0);
     for stage in stages() {
-        let Stage {
-            name,
-            files,
-            acknowledged,
-            latest,
-        } = stage;
+        let Stage { name, files, acknowledged, latest } = stage;
         assert_eq!(Held::of(&recover_both(&files).unwrap()), latest, "{name}");
         for file in 0..2 {
             for bit in 0..files[file].len() * 8 {
@@ -784,11 +627,7 @@ fn zeros_in_place_of_a_first_write_are_an_empty_file() {
             let found = recover(IDENTITY, &file).unwrap_or_else(|damage| panic!("{written} and {zeros}: {damage}"));
             // One copy of the header can be intact, but there is no record.
             assert_eq!(found.dropped_bytes + found.valid_bytes, file.len() as u64);
-            assert_eq!(
-                (found.records, state(found)),
-                (0, State::default()),
-                "{written} and {zeros}"
-            );
+            assert_eq!((found.records, state(found)), (0, State::default()), "{written} and {zeros}");
         }
     }
 }
@@ -810,13 +649,7 @@ fn zeros_in_place_of_an_unflushed_end_are_dropped() {
         }
     }
     // The same happens to a new file that was being written. The old file then counts.
-    for Stage {
-        name,
-        files,
-        acknowledged,
-        ..
-    } in stages()
-    {
+    for Stage { name, files, acknowledged, .. } in stages() {
         let (begun, whole) = (&files[1], &files[0]);
         if !name.starts_with("second file started") {
             continue;
@@ -835,17 +668,11 @@ fn zeros_in_place_of_an_unflushed_end_are_dropped() {
 fn the_longest_entries_fit() {
     let items = vec![i64::MIN; ITEMS_AT_ONCE_MAX];
     let command = Command::Write {
-        session: SessionId {
-            index: u64::MAX,
-            nonce: u64::MAX,
-        },
+        session: SessionId { index: u64::MAX, nonce: u64::MAX },
         sequence: Sequence(u64::MAX),
         write: Write::push(QueueId(u64::MAX), items).unwrap(),
     };
-    let entry = Entry {
-        term: Term(u64::MAX),
-        payload: Payload::Command(command),
-    };
+    let entry = Entry { term: Term(u64::MAX), payload: Payload::Command(command) };
     let log = vec![entry; 300];
     let (mut writer, mut file) = (Writer::new(IDENTITY, 0, 0), Vec::new());
     writer.batch(None, None, &log, &mut file);
@@ -867,18 +694,12 @@ fn a_log_of_other_members_is_refused() {
     let read = |written, started| {
         let mut file = Vec::new();
         Writer::new(identity(written), 0, 0).whole(None, HardState::default(), &[], &mut file);
-        recover(identity(started), &file)
-            .map(drop)
-            .map_err(|damage| damage.what.to_string())
+        recover(identity(started), &file).map(drop).map_err(|damage| damage.what.to_string())
     };
     let sets = [[1, 2, 3], [1, 2, 4], [1, 2, 55], [1, 2, 56], [1, 3, 56], [1, 2, 99]];
     for written in sets {
         for started in sets {
-            assert_eq!(
-                read(written, started).is_ok(),
-                written == started,
-                "{written:?}, {started:?}"
-            );
+            assert_eq!(read(written, started).is_ok(), written == started, "{written:?}, {started:?}");
         }
     }
     let why = "it belongs to a cluster of the nodes 1, 2, 3, and this is a cluster of the nodes 1, 2, 4";

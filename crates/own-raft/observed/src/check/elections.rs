@@ -113,10 +113,7 @@ impl Elections {
             return;
         };
         let voters = |leader: Node| -> BTreeSet<Node> {
-            let first = self
-                .votes
-                .iter()
-                .map(|((voter, of), (candidate, ..))| (*voter, *of, *candidate));
+            let first = self.votes.iter().map(|((voter, of), (candidate, ..))| (*voter, *of, *candidate));
             let all = first.chain(self.further_votes.iter().copied());
             all.filter(|(voter, of, candidate)| *of == term && *candidate == leader && *voter != leader)
                 .map(|(voter, ..)| voter)

@@ -20,13 +20,7 @@ pub(super) struct Findings<'a> {
 
 impl<'a> Findings<'a> {
     pub(super) fn new(run: &'a Run) -> Findings<'a> {
-        Findings {
-            run,
-            checked: BTreeSet::new(),
-            found: BTreeMap::new(),
-            doubt_bytes: BTreeMap::new(),
-            loss: None,
-        }
+        Findings { run, checked: BTreeSet::new(), found: BTreeMap::new(), doubt_bytes: BTreeMap::new(), loss: None }
     }
 
     /// Notes that a line was held against a guarantee.
@@ -97,13 +91,7 @@ impl<'a> Findings<'a> {
     /// Notes that a tester has seen a guarantee break. This confirms a suspicion.
     pub(super) fn add_testimony(&mut self, guarantee: Guarantee, position: usize, said: &str) {
         let (mut finding, mut text) = (finding(self.run, &[position]), format!("The tester reports: “{said}”"));
-        if let Some(Judgement {
-            verdict,
-            text: own,
-            finding: Some(earlier),
-            ..
-        }) = self.found.remove(&guarantee)
-        {
+        if let Some(Judgement { verdict, text: own, finding: Some(earlier), .. }) = self.found.remove(&guarantee) {
             let said_at = finding.lines[0];
             finding = earlier;
             if finding.lines.len() < 4 {
@@ -120,12 +108,7 @@ impl<'a> Findings<'a> {
                 _ => format!("{} {text}", suspicion()),
             };
         }
-        let judgement = Judgement {
-            guarantee,
-            verdict: Verdict::Broken,
-            text,
-            finding: Some(finding),
-        };
+        let judgement = Judgement { guarantee, verdict: Verdict::Broken, text, finding: Some(finding) };
         self.found.insert(guarantee, judgement);
     }
 
@@ -140,12 +123,7 @@ impl<'a> Findings<'a> {
                 true => (Verdict::Held, ""),
                 false => (Verdict::Unknown, missing),
             };
-            Judgement {
-                guarantee,
-                verdict,
-                text: text.to_owned(),
-                finding: None,
-            }
+            Judgement { guarantee, verdict, text: text.to_owned(), finding: None }
         })
     }
 }
@@ -155,9 +133,5 @@ pub(super) fn finding(run: &Run, positions: &[usize]) -> Finding {
     let first = &run.events[positions[0]];
     let mut lines: Vec<_> = positions.iter().map(|at| run.events[*at].line).collect();
     lines.dedup();
-    Finding {
-        at_us: first.at_us,
-        node: first.node.map(|node| run.name(node).to_owned()),
-        lines,
-    }
+    Finding { at_us: first.at_us, node: first.node.map(|node| run.name(node).to_owned()), lines }
 }

@@ -52,10 +52,7 @@ pub(super) fn judge(run: &Run) -> Judgement {
             (Verdict::Unknown, text.to_owned(), None)
         }
         _ => {
-            let (all, ok) = (
-                run.calls.len(),
-                run.calls.iter().filter(|it| it.outcome == Outcome::Ok).count(),
-            );
+            let (all, ok) = (run.calls.len(), run.calls.iter().filter(|it| it.outcome == Outcome::Ok).count());
             match ok {
                 0 => (Verdict::Unknown, format!("None of the {all} calls succeeded."), None),
                 _ if ok * 10 < all => {
@@ -69,12 +66,7 @@ pub(super) fn judge(run: &Run) -> Judgement {
     if starts_at_zero {
         text += " The registers seem to start at 0.";
     }
-    Judgement {
-        guarantee: Guarantee::Linearizable,
-        verdict,
-        text,
-        finding,
-    }
+    Judgement { guarantee: Guarantee::Linearizable, verdict, text, finding }
 }
 
 /// Reports whether the registers may have 0 before the first call. Several suites of Jepsen set them up so, outside their history.
@@ -115,10 +107,7 @@ fn search<'a>(calls: &'a [Call], initial: Option<&Text>) -> Result<(), Stop<'a>>
 }
 
 fn is_read(operation: &Operation) -> bool {
-    matches!(
-        operation,
-        Operation::Read(_) | Operation::ReadVersion(..) | Operation::RefusedPut(_)
-    )
+    matches!(operation, Operation::Read(_) | Operation::ReadVersion(..) | Operation::RefusedPut(_))
 }
 
 /// Returns the position by which a call has taken effect.
@@ -136,10 +125,7 @@ fn step((value, version): &Register, operation: &Operation) -> Option<Register> 
         Operation::Read(read) => (read == value).then(same),
         Operation::Write(new) => Some((new.clone(), *version)),
         Operation::Cas(from, to) => (from == value).then(|| (to.clone(), *version)),
-        Operation::Append(text) => Some((
-            Some([value.as_deref().unwrap_or_default(), text].concat().into()),
-            *version,
-        )),
+        Operation::Append(text) => Some((Some([value.as_deref().unwrap_or_default(), text].concat().into()), *version)),
         Operation::ReadVersion(read, number) => (read == value && number == version).then(same),
         Operation::Put(new, number) => (number == version).then(|| (new.clone(), version.saturating_add(1))),
         Operation::RefusedPut(number) => (number != version).then(same),
@@ -164,11 +150,8 @@ struct Ways<'a>(BTreeMap<(Register, u128), Vec<Way<'a>>>);
 impl<'a> Ways<'a> {
     /// Reports whether the way is new, and returns the work that this took.
     fn add(&mut self, way: &Way<'a>) -> (bool, usize) {
-        let covers = |a: &Way<'a>, b: &Way<'a>| {
-            a.used
-                .iter()
-                .all(|(operation, count)| b.used.get(operation) >= Some(count))
-        };
+        let covers =
+            |a: &Way<'a>, b: &Way<'a>| a.used.iter().all(|(operation, count)| b.used.get(operation) >= Some(count));
         let alike = self.0.entry((way.register.clone(), way.done)).or_default();
         let work =
             (1 + alike.len()) * (1 + way.used.len()) + way.register.0.as_ref().map_or(0, |value| value.len() / 64);
@@ -183,16 +166,11 @@ impl<'a> Ways<'a> {
 
 fn search_register<'a>(calls: &[&'a Call], initial: Option<&Text>, work_left: &mut usize) -> Result<(), Stop<'a>> {
     let useful_until = usefulness(calls);
-    let points = calls
-        .iter()
-        .enumerate()
-        .flat_map(|(number, call)| [(call.began.order, number), (end_of(call), number)]);
+    let points =
+        calls.iter().enumerate().flat_map(|(number, call)| [(call.began.order, number), (end_of(call), number)]);
     let mut points: Vec<(u32, usize)> = points.filter(|(order, _)| *order != u32::MAX).collect();
     points.sort_unstable();
-    let mut ways = vec![Way {
-        register: (initial.cloned(), 0),
-        ..Way::default()
-    }];
+    let mut ways = vec![Way { register: (initial.cloned(), 0), ..Way::default() }];
     // The call in each slot, and how many calls of each operation may still take effect.
     let mut open: Vec<Option<usize>> = Vec::new();
     let mut pending: BTreeMap<&Operation, u32> = BTreeMap::new();
@@ -229,11 +207,7 @@ fn complete<'a>(
     work_left: &mut usize,
 ) -> Option<Vec<Way<'a>>> {
     let (mut queue, mut seen, mut completed) = (VecDeque::from(ways), Ways::default(), Ways::default());
-    let open = || {
-        open.iter()
-            .enumerate()
-            .filter_map(|(slot, operation)| Some((1_u128 << slot, (*operation)?)))
-    };
+    let open = || open.iter().enumerate().filter_map(|(slot, operation)| Some((1_u128 << slot, (*operation)?)));
     while let Some(mut way) = queue.pop_front() {
         // A read changes nothing, so it is never wrong to let it take effect at once.
         for (bit, read) in open().filter(|(_, operation)| is_read(operation)) {
@@ -241,11 +215,7 @@ fn complete<'a>(
         }
         let is_complete = way.done & 1 << slot != 0;
         way.done &= !(1 << slot);
-        let (is_new, work) = if is_complete {
-            completed.add(&way)
-        } else {
-            seen.add(&way)
-        };
+        let (is_new, work) = if is_complete { completed.add(&way) } else { seen.add(&way) };
         *work_left = work_left.checked_sub(work)?;
         if is_complete || !is_new {
             continue;
@@ -257,10 +227,7 @@ fn complete<'a>(
                 queue.push_back(Way { register, done, used });
             }
         }
-        for (operation, _) in pending
-            .iter()
-            .filter(|(operation, count)| way.used.get(*operation) < Some(count))
-        {
+        for (operation, _) in pending.iter().filter(|(operation, count)| way.used.get(*operation) < Some(count)) {
             if let Some(register) = step(&way.register, operation) {
                 let (done, mut used) = (way.done, way.used.clone());
                 *used.entry(operation).or_default() += 1;
@@ -277,26 +244,19 @@ fn settle<'a>(ways: &mut [Way<'a>], pending: &mut BTreeMap<&'a Operation, u32>) 
         let used = |way: &Way<'a>| way.used.get(operation).copied().unwrap_or_default();
         let everywhere = ways.iter().map(used).min().unwrap_or_default();
         let counts = ways.iter_mut().filter_map(|way| way.used.get_mut(operation));
-        counts
-            .chain(pending.get_mut(operation))
-            .for_each(|count| *count = count.saturating_sub(everywhere));
+        counts.chain(pending.get_mut(operation)).for_each(|count| *count = count.saturating_sub(everywhere));
     }
     pending.retain(|_, count| *count > 0);
     for way in ways {
-        way.used
-            .retain(|operation, count| *count > 0 && pending.contains_key(operation));
+        way.used.retain(|operation, count| *count > 0 && pending.contains_key(operation));
     }
 }
 
 /// Returns a function that tells up to which position an operation with an unknown outcome can matter: until the last call that needs its
 /// value has ended.
 fn usefulness<'a>(calls: &[&'a Call]) -> impl Fn(&Operation) -> u32 + use<'a> {
-    let is_plain = |call: &&Call| {
-        matches!(
-            call.operation,
-            Operation::Read(_) | Operation::Write(_) | Operation::Cas(..)
-        )
-    };
+    let is_plain =
+        |call: &&Call| matches!(call.operation, Operation::Read(_) | Operation::Write(_) | Operation::Cas(..));
     let are_plain = calls.iter().all(is_plain);
     let mut needed: HashMap<&Option<Text>, u32> = HashMap::new();
     // A pending cas needs its first value as long as another call needs its second.

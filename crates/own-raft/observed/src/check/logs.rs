@@ -74,12 +74,9 @@ impl Logs {
         if first != state {
             let (name, other) = (findings.run.name(step.node), findings.run.name(*other));
             let emptied = findings.loss_in(None);
-            findings.accuse(
-                Guarantee::StateMachineSafety,
-                emptied,
-                &[step.position, *before],
-                || format!("After entry {index}, the state of {name} differs from that of {other}."),
-            );
+            findings.accuse(Guarantee::StateMachineSafety, emptied, &[step.position, *before], || {
+                format!("After entry {index}, the state of {name} differs from that of {other}.")
+            });
         }
     }
 
@@ -90,11 +87,7 @@ impl Logs {
                 findings.add_check(Guarantee::LeaderAppendOnly);
             }
             // An entry from before may have been dropped without a line, or lost in a crash.
-            let since = if findings.run.evidence.has_whole_logs {
-                life.started
-            } else {
-                life.elected
-            };
+            let since = if findings.run.evidence.has_whole_logs { life.started } else { life.elected };
             // If an append only corrects such an entry, the later ones may still be there.
             let is_partial = matches!(&step.event.kind, Kind::Append(it) if !it.is_end) && step.event.is_inferred;
             let mut proven = dropped.iter().take(if is_partial { 1 } else { usize::MAX });
@@ -167,9 +160,8 @@ impl Logs {
             }
         }
         // An old leader can commit after a new one was elected.
-        for (index, node) in last
-            .into_iter()
-            .flat_map(|index| (0..step.nodes.len() as u32).map(move |node| (index, node)))
+        for (index, node) in
+            last.into_iter().flat_map(|index| (0..step.nodes.len() as u32).map(move |node| (index, node)))
         {
             self.check_complete(step, Node(node), index, findings);
         }
@@ -187,29 +179,17 @@ impl Logs {
             position: step.position,
         });
         if let Some(term) = first.in_term.filter(|_| first.position == step.position)
-            && self
-                .highest
-                .range(..=term)
-                .next_back()
-                .is_none_or(|(_, highest)| *highest < index)
+            && self.highest.range(..=term).next_back().is_none_or(|(_, highest)| *highest < index)
         {
             self.highest.insert(term, index);
         }
         if first.entry.differs_from(entry) {
             let (run, emptied) = (findings.run, findings.loss_in(first.entry.term.min(entry.term)));
-            let (name, other) = (
-                run.name(step.node),
-                run.events[first.position].node.map_or("", |it| run.name(it)),
-            );
-            findings.accuse(
-                Guarantee::StateMachineSafety,
-                emptied,
-                &[step.position, first.position],
-                || {
-                    let (own, theirs) = (label(entry), label(&first.entry));
-                    format!("{name} takes “{own}” as entry {index}, but {other} has committed “{theirs}” there.")
-                },
-            );
+            let (name, other) = (run.name(step.node), run.events[first.position].node.map_or("", |it| run.name(it)));
+            findings.accuse(Guarantee::StateMachineSafety, emptied, &[step.position, first.position], || {
+                let (own, theirs) = (label(entry), label(&first.entry));
+                format!("{name} takes “{own}” as entry {index}, but {other} has committed “{theirs}” there.")
+            });
         }
     }
 
@@ -220,10 +200,7 @@ impl Logs {
         let Some(decision) = self.decided.get(&index).filter(is_earlier).filter(|_| state.leads()) else {
             return;
         };
-        let known = state
-            .log
-            .get(&index)
-            .filter(|(_, seen)| is_current(step, leader, *seen, findings));
+        let known = state.log.get(&index).filter(|(_, seen)| is_current(step, leader, *seen, findings));
         let last = state.last.filter(|_| findings.run.evidence.has_whole_logs);
         if known.is_none() && last.is_none() {
             return;
@@ -232,10 +209,7 @@ impl Logs {
         if known.is_some_and(|(entry, _)| entry.differs_from(&decision.entry)) || last.is_some_and(|last| last < index)
         {
             let (name, term) = (findings.run.name(leader), state.term.unwrap_or_default());
-            let (emptied, positions) = (
-                findings.loss_in(decision.entry.term),
-                [step.position, decision.position],
-            );
+            let (emptied, positions) = (findings.loss_in(decision.entry.term), [step.position, decision.position]);
             let found = findings.accuse(Guarantee::LeaderCompleteness, emptied, &positions, || {
                 format!("{name} leads term {term} without entry {index}, which was committed in an earlier term.")
             });

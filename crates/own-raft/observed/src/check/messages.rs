@@ -27,10 +27,7 @@ pub(super) struct Deliveries {
 impl Deliveries {
     pub(super) fn new(events: &[Event]) -> Deliveries {
         let speakers = events.iter().filter_map(|event| event.node);
-        Deliveries {
-            speakers: speakers.fold(0, |all, node| all | 1 << node.0),
-            ..Deliveries::default()
-        }
+        Deliveries { speakers: speakers.fold(0, |all, node| all | 1 << node.0), ..Deliveries::default() }
     }
 
     pub(super) fn check(&mut self, step: &Step<'_>, findings: &mut Findings<'_>) {

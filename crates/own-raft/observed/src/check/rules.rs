@@ -43,22 +43,17 @@ pub fn wrong_step(run: &Run) -> Option<WrongStep> {
 
 /// Returns the first wrong step that the tester reports. A failure that is concluded from a node's messages shows that it has lost its term.
 fn reported_step(run: &Run) -> Option<WrongStep> {
-    run.events
-        .iter()
-        .enumerate()
-        .find_map(|(position, event)| match &event.kind {
-            Kind::Failure(text, _) if event.is_inferred => Some(WrongStep {
-                rule: "A node never returns to an earlier term, not even after a restart.".to_owned(),
-                text: format!("{} {text}.", run.name(event.node?)),
-                finding: finding(run, &[position]),
-            }),
-            Kind::WrongStep(text, rule) => Some(WrongStep {
-                rule: rule.to_string(),
-                text: text.to_string(),
-                finding: finding(run, &[position]),
-            }),
-            _ => None,
-        })
+    run.events.iter().enumerate().find_map(|(position, event)| match &event.kind {
+        Kind::Failure(text, _) if event.is_inferred => Some(WrongStep {
+            rule: "A node never returns to an earlier term, not even after a restart.".to_owned(),
+            text: format!("{} {text}.", run.name(event.node?)),
+            finding: finding(run, &[position]),
+        }),
+        Kind::WrongStep(text, rule) => {
+            Some(WrongStep { rule: rule.to_string(), text: text.to_string(), finding: finding(run, &[position]) })
+        }
+        _ => None,
+    })
 }
 
 /// Returns the step behind a broken guarantee, if one rule alone keeps that guarantee.
@@ -80,11 +75,7 @@ fn as_step(judgement: Judgement) -> Option<WrongStep> {
         _ => return None,
     };
     let finding = judgement.finding.filter(|_| judgement.verdict == Verdict::Broken)?;
-    Some(WrongStep {
-        rule: rule.to_owned(),
-        text: judgement.text,
-        finding,
-    })
+    Some(WrongStep { rule: rule.to_owned(), text: judgement.text, finding })
 }
 
 /// The events between two resets, up to the first loss of data.
@@ -109,20 +100,12 @@ impl<'a> History<'a> {
     /// Returns `None` if the lines of a node or a message are missing.
     fn new(run: &'a Run, first: usize, events: &'a [Event], voters: usize) -> Option<History<'a>> {
         let events = events.split(|event| event.kind == Kind::Wipe).next()?;
-        let mut history = History {
-            run,
-            first,
-            events,
-            voters,
-            sent: HashMap::new(),
-        };
+        let mut history = History { run, first, events, voters, sent: HashMap::new() };
         let mut speakers = HashSet::new();
         for (position, node, event) in history.steps() {
             speakers.insert(node);
             match &event.kind {
-                Kind::Send(message) => history
-                    .sent
-                    .extend(message.id.map(|id| ((node, id), (position, &**message)))),
+                Kind::Send(message) => history.sent.extend(message.id.map(|id| ((node, id), (position, &**message)))),
                 Kind::Receive(_) if history.arrival(event).is_none() => return None,
                 _ => {}
             }
@@ -132,9 +115,7 @@ impl<'a> History<'a> {
 
     /// Returns each event of a node, with its position in the run.
     fn steps(&self) -> impl Iterator<Item = (usize, Node, &'a Event)> + use<'a> {
-        (self.first..)
-            .zip(self.events)
-            .filter_map(|(position, event)| Some((position, event.node?, event)))
+        (self.first..).zip(self.events).filter_map(|(position, event)| Some((position, event.node?, event)))
     }
 
     /// Returns the message that an event receives.
@@ -143,29 +124,18 @@ impl<'a> History<'a> {
             return None;
         };
         let (sent_at, message) = *self.sent.get(&(received.peer, received.id?))?;
-        Some(Arrival {
-            from: received.peer,
-            sent_at,
-            message,
-        })
+        Some(Arrival { from: received.peer, sent_at, message })
     }
 
     /// Returns a wrong step. The first position is that of the step, and the others are evidence.
     fn accuse(&self, rule: &'static str, positions: &[usize], text: String) -> WrongStep {
-        WrongStep {
-            rule: rule.to_owned(),
-            text,
-            finding: finding(self.run, positions),
-        }
+        WrongStep { rule: rule.to_owned(), text, finding: finding(self.run, positions) }
     }
 }
 
 /// Reports whether a message can change the log of its receiver.
 fn is_from_leader(message: &Message) -> bool {
-    matches!(
-        message.kind,
-        MessageKind::Append | MessageKind::Heartbeat | MessageKind::Snapshot
-    )
+    matches!(message.kind, MessageKind::Append | MessageKind::Heartbeat | MessageKind::Snapshot)
 }
 
 /// Returns the highest index that a message can store. An unread message can store any.

@@ -16,10 +16,7 @@ struct Attempt {
 
 /// Returns a statement for each node that has started elections in vain: since the last leader, or before it if that still leads.
 pub(super) fn failed(run: &Run, state: &Leadership<'_>) -> Vec<Statement> {
-    let first = state
-        .lost
-        .and(state.last.as_ref())
-        .map_or(state.previous, Leader::event);
+    let first = state.lost.and(state.last.as_ref()).map_or(state.previous, Leader::event);
     let mut attempts: BTreeMap<Node, Vec<Attempt>> = BTreeMap::new();
     for (position, event) in run.events.iter().enumerate().skip(first) {
         let (Some(node), &Kind::Role(role)) = (event.node, &event.kind) else {
@@ -38,11 +35,7 @@ pub(super) fn failed(run: &Run, state: &Leadership<'_>) -> Vec<Statement> {
             Role::PreCandidate | Role::Follower => false,
         });
         if let Role::Candidate | Role::PreCandidate = role {
-            own.push(Attempt {
-                event: position,
-                is_pre_vote: role == Role::PreCandidate,
-                term,
-            });
+            own.push(Attempt { event: position, is_pre_vote: role == Role::PreCandidate, term });
         }
     }
     let statement = |(node, own): (Node, Vec<Attempt>)| {

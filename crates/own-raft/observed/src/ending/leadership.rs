@@ -75,8 +75,7 @@ impl Witness {
     /// Reports whether it still misses a leader at an instant.
     fn misses(&self, run: &Run, at_us: i64) -> bool {
         let stands = matches!(self.role, Some(Role::Candidate | Role::PreCandidate));
-        self.signs
-            .is_some_and(|(_, last)| stands || at_us - run.events[last].at_us <= TIMEOUT_US)
+        self.signs.is_some_and(|(_, last)| stands || at_us - run.events[last].at_us <= TIMEOUT_US)
     }
 
     /// Reports whether it has tried again, and has missed a leader for longer than it has been quiet since. After a single try, it may
@@ -91,10 +90,7 @@ impl Witness {
 
     /// Returns the last event in which another node cannot reach it, if it has written nothing since shortly before. It may then be dead.
     fn missed_in_silence(&self, run: &Run) -> Option<usize> {
-        let is_silent = |at_us| {
-            self.last_us
-                .is_none_or(|last_us| at_us > last_us.saturating_add(SILENCE_US))
-        };
+        let is_silent = |at_us| self.last_us.is_none_or(|last_us| at_us > last_us.saturating_add(SILENCE_US));
         self.missed.filter(|missed| is_silent(run.events[*missed].at_us))
     }
 
@@ -162,10 +158,7 @@ impl<'a> Leadership<'a> {
     pub(super) fn at_end(run: &Run, first: usize, reigns: &'a [Reign]) -> Leadership<'a> {
         let mut witnesses = vec![Witness::default(); run.nodes.len()];
         for (position, event) in run.events.iter().enumerate().skip(first) {
-            event
-                .node
-                .iter()
-                .for_each(|node| witnesses[node.index()].last_us = Some(event.at_us));
+            event.node.iter().for_each(|node| witnesses[node.index()].last_us = Some(event.at_us));
             if let Kind::Trouble(Trouble::Unreachable(Some(peer)) | Trouble::NoAnswer(peer), _) = event.kind {
                 witnesses[peer.index()].missed = Some(position);
             }
@@ -174,33 +167,20 @@ impl<'a> Leadership<'a> {
         let mut reigns = reigns.iter().peekable();
         for (position, event) in run.events.iter().enumerate().skip(first) {
             // hashicorp/raft names a leader only when it has lost it.
-            let unheard_of = event
-                .node
-                .and_then(|node| witnesses[node.index()].loses_new_leader(event));
+            let unheard_of = event.node.and_then(|node| witnesses[node.index()].loses_new_leader(event));
             if let Some(node) = unheard_of.filter(|node| witnesses[node.index()].last_us.is_none()) {
-                let named = Leader::Named(NamedLeader {
-                    node,
-                    term: None,
-                    event: position,
-                });
+                let named = Leader::Named(NamedLeader { node, term: None, event: position });
                 if last.as_ref().is_none_or(|last| succeeds(run, &named, last)) {
                     previous = last.replace(named).map_or(previous, |it| it.event());
                     witnesses.iter_mut().for_each(|it| it.signs = None);
                 }
             }
-            event
-                .node
-                .iter()
-                .for_each(|node| witnesses[node.index()].follow(run, position));
+            event.node.iter().for_each(|node| witnesses[node.index()].follow(run, position));
             let next = match (reigns.next_if(|reign| reign.event == position), &event.kind) {
                 (Some(reign), _) => Leader::Proven(reign),
                 (None, _) if last.is_some() && names_earlier_leader(event) => continue,
                 (None, &Kind::Names(node, term)) if !witnesses[node.index()].denies_leading(event) => {
-                    Leader::Named(NamedLeader {
-                        node,
-                        term,
-                        event: position,
-                    })
+                    Leader::Named(NamedLeader { node, term, event: position })
                 }
                 _ => continue,
             };
@@ -238,9 +218,8 @@ impl<'a> Leadership<'a> {
         let askers = (0..).map(Node).zip(&witnesses).filter(|(_, witness)| {
             witness.misses(run, run.span().1) && witness.keeps_asking(run) && !run.evidence.is_guessed
         });
-        let asking = askers
-            .filter_map(|(node, witness)| Some((node, witness.signs?.0)))
-            .min_by_key(|(_, first)| *first);
+        let asking =
+            askers.filter_map(|(node, witness)| Some((node, witness.signs?.0))).min_by_key(|(_, first)| *first);
         // A leader from before the lines may still serve the other nodes, and the lines of one node need not name any of them.
         let is_missed_by_most = missing.len() > 1 && 2 * missing.len() > witnesses.len();
         let has_all_logs = speakers > 1 && speakers == witnesses.len();
@@ -253,14 +232,7 @@ impl<'a> Leadership<'a> {
             let missed = witnesses[leader.node().index()].missed_in_silence(run);
             missed.filter(|missed| *missed > leader.event())
         });
-        Leadership {
-            last,
-            previous,
-            lost,
-            is_missed,
-            asking,
-            unreached,
-        }
+        Leadership { last, previous, lost, is_missed, asking, unreached }
     }
 }
 
@@ -270,10 +242,7 @@ fn first_common_sign(run: &Run, missing: &[&Witness], nodes: usize) -> Option<us
     firsts.sort_unstable();
     let deciding = firsts.get(nodes.saturating_sub(1) / 2).or(firsts.first())?;
     let since_us = run.events[*deciding].at_us - TIMEOUT_US;
-    firsts
-        .iter()
-        .copied()
-        .find(|first| run.events[*first].at_us >= since_us)
+    firsts.iter().copied().find(|first| run.events[*first].at_us >= since_us)
 }
 
 /// Reports whether a leader that a later line shows has taken the place of `last`. A node can still believe in a deposed one.

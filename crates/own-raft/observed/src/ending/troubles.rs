@@ -41,10 +41,9 @@ pub(super) fn sum_up(run: &Run, reigns: &[Reign], first: usize, since_us: i64) -
             // The list of leaders tells the first, and the voter's own line the second.
             Trouble::NoLeader(Some(leader)) if leaders.contains(&leader) => continue,
             Trouble::RejectedBy(voter) if speakers.contains(&voter) => continue,
-            Trouble::RejectedBy(voter) => (
-                Trouble::Rejects(std::mem::replace(&mut node, voter), Objection::Unknown),
-                None,
-            ),
+            Trouble::RejectedBy(voter) => {
+                (Trouble::Rejects(std::mem::replace(&mut node, voter), Objection::Unknown), None)
+            }
             Trouble::Unreachable(Some(_)) | Trouble::NoLeader(_) | Trouble::Rejects(..) | Trouble::NoAnswer(_) => {
                 (trouble, None)
             }
@@ -56,21 +55,14 @@ pub(super) fn sum_up(run: &Run, reigns: &[Reign], first: usize, since_us: i64) -
     }
     let statement = |(&(trouble, _), group): (&(Trouble, _), &Group)| {
         let reporters = Vec::from_iter(group.reporters.iter().map(|node| run.name(*node))).join(", ");
-        let (what, count, at) = (
-            sentence(run, &reporters, trouble)?,
-            group.count,
-            run.clock.text(group.last_us),
-        );
+        let (what, count, at) = (sentence(run, &reporters, trouble)?, group.count, run.clock.text(group.last_us));
         let extent = match (count, group.worst.0.map(duration)) {
             (1, None) => format!("Once, at {at}."),
             (1, Some(time)) => format!("Once, with {time}, at {at}."),
             (_, None) => format!("{count} times, last at {at}."),
             (_, Some(time)) => format!("{count} times, with up to {time}, last at {at}."),
         };
-        Some(Statement {
-            text: format!("{what} {extent}"),
-            event: Some(group.worst.1),
-        })
+        Some(Statement { text: format!("{what} {extent}"), event: Some(group.worst.1) })
     };
     groups.iter().filter_map(statement).collect()
 }

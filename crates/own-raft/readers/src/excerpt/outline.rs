@@ -47,14 +47,9 @@ impl Outline {
 
     fn read(files: &Files, patterns: Option<&Patterns>, mut note_line: impl FnMut(Line)) -> Option<Outline> {
         let reading = read(files, patterns.cloned(), |_| true).ok()?;
-        let doubt = reading
-            .patterns
-            .and_then(|patterns| patterns.doubt(files, &reading.runs));
+        let doubt = reading.patterns.and_then(|patterns| patterns.doubt(files, &reading.runs));
         let runs = reading.runs.into_iter().map(|run| RunOutline::of(run, &mut note_line));
-        Some(Outline {
-            runs: runs.collect(),
-            is_doubted: doubt.is_some(),
-        })
+        Some(Outline { runs: runs.collect(), is_doubted: doubt.is_some() })
     }
 
     pub(super) fn is_empty(&self) -> bool {

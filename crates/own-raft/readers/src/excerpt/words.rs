@@ -18,8 +18,7 @@ pub(super) fn words(text: &str) -> impl Iterator<Item = Range<usize>> {
     });
     let is_escape = |found: &str| found.len() == 2 && found.starts_with('\\');
     let all = ESCAPE_OR_WORD.find_iter(text);
-    all.filter(move |found| !is_escape(found.as_str()))
-        .map(|found| found.range())
+    all.filter(move |found| !is_escape(found.as_str())).map(|found| found.range())
 }
 
 fn has_digit(word: &str) -> bool {
@@ -98,11 +97,7 @@ impl<'a> Slots<'a> {
             }
             lines.push(places);
         }
-        Slots {
-            numbers,
-            contents,
-            lines,
-        }
+        Slots { numbers, contents, lines }
     }
 
     pub(super) fn count(&self) -> usize {
@@ -129,11 +124,7 @@ impl<'a> Slots<'a> {
                     seen[*slot] += 1;
                 }
             }
-            sample.push(Part {
-                lines: (1..).zip(chosen).collect(),
-                is_cut: false,
-                ..*part
-            });
+            sample.push(Part { lines: (1..).zip(chosen).collect(), is_cut: false, ..*part });
         }
         sample
     }

@@ -59,13 +59,7 @@ pub(crate) fn recognises(text: &str) -> bool {
 
 /// Reads these files. Returns a run for each group of them.
 pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], titles: &[String]) -> Result<Vec<Run>, Problem> {
-    read_groups(
-        scan,
-        files,
-        titles,
-        |line| field(line, "nid").map(str::to_owned),
-        read_run,
-    )
+    read_groups(scan, files, titles, |line| field(line, "nid").map(str::to_owned), read_run)
 }
 
 fn read_run(scan: &mut Scan<'_>, files: &[u32]) -> Result<Run, Problem> {
@@ -93,11 +87,8 @@ fn add(TraceLine { ts, event }: &TraceLine<'_>, line: Line, builder: &mut Builde
     if let Some(time) = time {
         builder.run.clock = time.clock;
     }
-    let (at_us, node, term) = (
-        time.map_or(step_us(line), |time| time.at_us),
-        builder.node(event.nid),
-        event.state.term,
-    );
+    let (at_us, node, term) =
+        (time.map_or(step_us(line), |time| time.at_us), builder.node(event.nid), event.state.term);
     let (known, mut kinds) = (known.entry(node).or_default(), Vec::new());
     if event.name == "InitState" {
         builder.run.evidence.has_starts = true;
@@ -111,11 +102,7 @@ fn add(TraceLine { ts, event }: &TraceLine<'_>, line: Line, builder: &mut Builde
         "StatePreCandidate" => Role::PreCandidate,
         _ => Role::Follower,
     };
-    let now = [
-        (Kind::Role(role), term),
-        (Kind::Length(event.log), 0),
-        (Kind::Commit(event.state.commit), 0),
-    ];
+    let now = [(Kind::Role(role), term), (Kind::Length(event.log), 0), (Kind::Commit(event.state.commit), 0)];
     for (known, now) in known.iter_mut().zip(now) {
         if known.as_ref() != Some(&now) {
             kinds.push(known.insert(now).0.clone());
@@ -135,11 +122,7 @@ fn add(TraceLine { ts, event }: &TraceLine<'_>, line: Line, builder: &mut Builde
             })));
         }
         let message = Box::new(message_of(message, peer));
-        kinds.extend((peer != node).then_some(if is_sent {
-            Kind::Send(message)
-        } else {
-            Kind::Receive(message)
-        }));
+        kinds.extend((peer != node).then_some(if is_sent { Kind::Send(message) } else { Kind::Receive(message) }));
     }
     for kind in kinds {
         builder.push(at_us, line, Some(node), Some(term), kind);

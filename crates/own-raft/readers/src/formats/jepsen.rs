@@ -87,10 +87,7 @@ fn each_step(
     let first_call = text.lines().find(|line| line.contains(":invoke"));
     let (is_console, mut is_in_result) = (first_call.and_then(columns).is_some(), false);
     while position < text.len() {
-        let line = Line {
-            file,
-            number: source.number_at(position),
-        };
+        let line = Line { file, number: source.number_at(position) };
         let line_end = source.line_end(line.number);
         let (rest, mut next) = (&text[position..line_end], line_end + 1);
         let mut is_wanted = true;
@@ -101,17 +98,7 @@ fn each_step(
         if let Some((process, r#type, f, value)) = columns(rest) {
             let value = edn::read(&rest[value..]).map_or(Edn::Nil, |(value, _)| value);
             let (process, time_ns, index) = (process.to_owned(), None, None);
-            is_wanted = goes_on(
-                &Step {
-                    process,
-                    r#type,
-                    f,
-                    value: &value,
-                    time_ns,
-                    index,
-                },
-                line,
-            )?;
+            is_wanted = goes_on(&Step { process, r#type, f, value: &value, time_ns, index }, line)?;
         } else if let Some(start) = map_start(rest)
             .map(|at| position + at)
             .filter(|_| !is_console && !is_in_result)
@@ -144,23 +131,14 @@ fn map_start(line: &str) -> Option<usize> {
 fn columns(line: &str) -> Option<(&str, &str, &str, usize)> {
     let line = &line[..map_start(line).map_or(line.len(), |at| at + 1)];
     let (at, r#type) = line.match_indices(':').find_map(|(at, _)| {
-        let r#type = ["invoke", "ok", "fail", "info"]
-            .into_iter()
-            .find(|it| line[at + 1..].starts_with(it))?;
+        let r#type = ["invoke", "ok", "fail", "info"].into_iter().find(|it| line[at + 1..].starts_with(it))?;
         line[..at].ends_with([' ', '\t']).then_some((at, r#type))
     })?;
     let process = line[..at].split_whitespace().next_back()?;
     let rest = line[at + 1 + r#type.len()..].trim_start().strip_prefix(':')?;
     let f = rest.split_whitespace().next()?;
     let is_process = process == ":nemesis" || process.bytes().all(|byte| byte.is_ascii_digit());
-    is_process.then(|| {
-        (
-            process.trim_start_matches(':'),
-            r#type,
-            f,
-            line.len() - rest.len() + f.len(),
-        )
-    })
+    is_process.then(|| (process.trim_start_matches(':'), r#type, f, line.len() - rest.len() + f.len()))
 }
 
 fn step_of<'a>(map: &'a Edn<'a>) -> Option<Step<'a>> {
@@ -175,9 +153,7 @@ fn step_of<'a>(map: &'a Edn<'a>) -> Option<Step<'a>> {
         _ => None,
     };
     Some(Step {
-        process: keyword("process")
-            .map(str::to_owned)
-            .or_else(|| get("process").map(written))?,
+        process: keyword("process").map(str::to_owned).or_else(|| get("process").map(written))?,
         r#type: keyword("type")?,
         f: keyword("f")?,
         value: get("value").unwrap_or(&NIL),
@@ -217,25 +193,16 @@ impl History {
             run.clock = step.time_ns.map_or(Clock::Order, |_| Clock::Seconds);
         }
         if let Some(index) = step.index.filter(|_| !self.is_of_one_key) {
-            run.evidence.lacks_calls |= self
-                .index
-                .replace(index)
-                .map_or(index > 1, |before| index.checked_sub(before) != Some(1));
+            run.evidence.lacks_calls |=
+                self.index.replace(index).map_or(index > 1, |before| index.checked_sub(before) != Some(1));
         }
         self.steps += 1;
         let at_us = match (run.clock, step.time_ns) {
-            (Clock::Order, _) => step_us(Line {
-                number: line.number.max(self.steps),
-                ..line
-            }),
+            (Clock::Order, _) => step_us(Line { number: line.number.max(self.steps), ..line }),
             (_, time_ns) => time_ns.map_or(self.previous_us, |ns| ns / 1_000),
         };
         self.previous_us = at_us;
-        let moment = Moment {
-            at_us,
-            line,
-            order: self.steps,
-        };
+        let moment = Moment { at_us, line, order: self.steps };
         match (step.process.as_str(), step.r#type) {
             ("nemesis", _) => self.add_fault(step, moment),
             (_, "invoke") => self.begin(step, moment),

@@ -52,26 +52,13 @@ pub(crate) fn read(scan: &mut Scan<'_>, file: u32, title: &str) -> Result<Run, P
     let (line, mut parser) = (Line { file, number }, serde_json::Deserializer::from_str(json));
     // Before version 1.0, the data is the list of partitions.
     let data = match json.starts_with('[') {
-        true => Deserialize::deserialize(&mut parser).map(|partitions| Data {
-            partitions,
-            annotations: None,
-        }),
+        true => Deserialize::deserialize(&mut parser).map(|partitions| Data { partitions, annotations: None }),
         false => Data::deserialize(&mut parser),
     };
     let data = data.map_err(|_| Problem::Damaged(source.name.clone()))?;
-    let (partitions, annotations) = (
-        data.partitions.unwrap_or_default(),
-        data.annotations.unwrap_or_default(),
-    );
-    let operations = || {
-        partitions
-            .iter()
-            .flat_map(|partition| partition.history.iter().flatten())
-    };
-    let mut times: Vec<i64> = operations()
-        .chain(&annotations)
-        .flat_map(|item| [item.start, item.end])
-        .collect();
+    let (partitions, annotations) = (data.partitions.unwrap_or_default(), data.annotations.unwrap_or_default());
+    let operations = || partitions.iter().flat_map(|partition| partition.history.iter().flatten());
+    let mut times: Vec<i64> = operations().chain(&annotations).flat_map(|item| [item.start, item.end]).collect();
     times.sort_unstable();
     times.dedup();
     let rank = |time: i64| times.partition_point(|earlier| *earlier < time) as u32;
@@ -80,18 +67,9 @@ pub(crate) fn read(scan: &mut Scan<'_>, file: u32, title: &str) -> Result<Run, P
     let mut builder = Builder::new("Porcupine page", title);
     for item in operations() {
         // Porcupine lets two calls overlap if one ends when the other starts.
-        let moment = |time, is_end| Moment {
-            at_us: at_us(time),
-            line,
-            order: 2 * rank(time) + u32::from(is_end),
-        };
-        let (key, operation, outcome) = operation_of(&item.description, &mut builder).unwrap_or_else(|| {
-            (
-                None,
-                Operation::Other(builder.text(shortened(&item.description))),
-                Outcome::Ok,
-            )
-        });
+        let moment = |time, is_end| Moment { at_us: at_us(time), line, order: 2 * rank(time) + u32::from(is_end) };
+        let (key, operation, outcome) = operation_of(&item.description, &mut builder)
+            .unwrap_or_else(|| (None, Operation::Other(builder.text(shortened(&item.description))), Outcome::Ok));
         let call = Call {
             client: builder.text(&item.client_id.to_string()),
             server: None,
@@ -108,16 +86,9 @@ pub(crate) fn read(scan: &mut Scan<'_>, file: u32, title: &str) -> Result<Run, P
         let (orders, history) = (partition.partial_linearizations.as_ref()?, partition.history.as_ref()?);
         Some(history.is_empty() || orders.iter().any(|order| order.len() == history.len()))
     });
-    builder.run.evidence.calls_judged = verdicts
-        .collect::<Option<Vec<bool>>>()
-        .map(|all| all.iter().all(|it| *it));
+    builder.run.evidence.calls_judged = verdicts.collect::<Option<Vec<bool>>>().map(|all| all.iter().all(|it| *it));
     for item in &annotations {
-        annotate(
-            item,
-            [at_us(item.start), at_us(item.end.max(item.start))],
-            line,
-            &mut builder,
-        );
+        annotate(item, [at_us(item.start), at_us(item.end.max(item.start))], line, &mut builder);
         builder.check_size()?;
     }
     Ok(builder.finish()?)
@@ -143,11 +114,7 @@ fn operation_of(description: &str, builder: &mut Builder) -> Option<(Option<obse
 }
 
 fn annotate(item: &Item, [from_us, until_us]: [i64; 2], line: Line, builder: &mut Builder) {
-    let said = if item.details.is_empty() {
-        &item.description
-    } else {
-        &item.details
-    };
+    let said = if item.details.is_empty() { &item.description } else { &item.details };
     let text = builder.text(shortened(said));
     if item.tag == "$ Failure" {
         builder.push(from_us, line, None, None, Kind::Fault(text.clone()));
@@ -170,19 +137,9 @@ fn annotate(item: &Item, [from_us, until_us]: [i64; 2], line: Line, builder: &mu
     {
         // The tester has asked the node itself.
         let leader = builder.node(&leader.to_string());
-        builder.push(
-            until_us,
-            line,
-            Some(leader),
-            Some(term),
-            Kind::Role(observed::Role::Leader),
-        );
+        builder.push(until_us, line, Some(leader), Some(term), Kind::Role(observed::Role::Leader));
     } else {
-        let server = item
-            .tag
-            .to_lowercase()
-            .strip_prefix("server ")
-            .map(|id| builder.node(id));
+        let server = item.tag.to_lowercase().strip_prefix("server ").map(|id| builder.node(id));
         builder.push(from_us, line, server, None, Kind::Note(text));
     }
 }

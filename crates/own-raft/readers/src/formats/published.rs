@@ -19,12 +19,7 @@ impl Files {
     /// Returns the program's own message behind a line of raft-events, or else the line.
     pub fn quote(&self, line: Line) -> Option<String> {
         let text = self.line(line)?;
-        let original = |record: Record| {
-            record
-                .original
-                .clone()
-                .or_else(|| self.sending(&record, line)?.original)
-        };
+        let original = |record: Record| record.original.clone().or_else(|| self.sending(&record, line)?.original);
         Some(parse(text).ok().and_then(original).unwrap_or_else(|| text.to_owned()))
     }
 

@@ -29,11 +29,7 @@ fn is_mixed(run: &Run) -> bool {
 
 fn most_return(run: &Run) -> bool {
     let (mut highest, mut returned) = (HashMap::new(), HashSet::new());
-    for event in run
-        .events
-        .iter()
-        .filter(|event| matches!(event.kind, Kind::Role(_)) && event.term.is_some())
-    {
+    for event in run.events.iter().filter(|event| matches!(event.kind, Kind::Role(_)) && event.term.is_some()) {
         let known = highest.entry(event.node).or_insert(event.term);
         returned.extend((event.term < *known).then_some(event.node));
         *known = event.term.max(*known);
@@ -44,10 +40,7 @@ fn most_return(run: &Run) -> bool {
 
 fn leads_earlier_term(run: &Run) -> bool {
     let mut terms = HashMap::new();
-    let mut leaders = run
-        .events
-        .iter()
-        .filter(|event| event.kind == Kind::Role(Role::Leader) && event.term.is_some());
+    let mut leaders = run.events.iter().filter(|event| event.kind == Kind::Role(Role::Leader) && event.term.is_some());
     leaders.any(|event| terms.insert(event.node, event.term) > Some(event.term))
 }
 
@@ -55,11 +48,7 @@ impl Patterns {
     /// Returns a doubt if these patterns have found no node in the runs, or if they are guessed and miss leaders. Files without any
     /// likeness to the log of a Raft get none.
     pub fn doubt(&self, files: &Files, runs: &[Run]) -> Option<Doubt> {
-        let events = || {
-            runs.iter()
-                .filter(|run| run.format == FORMAT)
-                .flat_map(|run| &run.events)
-        };
+        let events = || runs.iter().filter(|run| run.format == FORMAT).flat_map(|run| &run.events);
         if files.all.iter().all(|file| lacks_debug_lines(file.text())) {
             return None;
         }
@@ -96,10 +85,6 @@ impl Patterns {
         }
         let mut start = self.with_rule(&start, |_| false);
         start.retain(|letter| !letter.is_control() || "\n\t".contains(letter));
-        Some(Doubt {
-            sentence: notice.text(),
-            start,
-            offers,
-        })
+        Some(Doubt { sentence: notice.text(), start, offers })
     }
 }

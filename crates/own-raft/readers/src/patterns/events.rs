@@ -177,22 +177,13 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
         scan.each_line_by_age(*number, log.is_newest_first(), |line, text| {
             let said = go_test::recognise(text);
             if let Some(TesterLine::Begins(test)) = said {
-                let title = if files.len() > 1 {
-                    format!("{name}: {test}")
-                } else {
-                    test.to_owned()
-                };
+                let title = if files.len() > 1 { format!("{name}: {test}") } else { test.to_owned() };
                 // The nodes of a test start before its title.
                 let is_start = |event: &Event| {
                     matches!(event.kind, Kind::Term | Kind::Role(Role::Follower)) && event.term <= Some(1)
                 };
                 sections.pop_if(|last| !last.is_test && last.builder.run.events.iter().all(is_start));
-                if let Some(Section {
-                    builder,
-                    finished: Some(end),
-                    ..
-                }) = sections.last_mut()
-                {
+                if let Some(Section { builder, finished: Some(end), .. }) = sections.last_mut() {
                     builder.run.events.extract_if(*end.., |it| is_start(it)).for_each(drop);
                 }
                 sections.push(Section::new(&title, true, line.number));
@@ -244,11 +235,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
                 .and_then(|number| Some(Notice::UnreadEnd(&file.name, number, shortened(file.line(number)?))));
             section.builder.run.notices.extend(unread.map(Notice::text));
             if section.is_test || section.speakers().len() > 1 {
-                section
-                    .builder
-                    .run
-                    .notices
-                    .extend(section.snapshots.has_cut.then(|| Notice::ShortenedLogs.text()));
+                section.builder.run.notices.extend(section.snapshots.has_cut.then(|| Notice::ShortenedLogs.text()));
                 whole.push(section.builder);
             } else {
                 is_shared_cut |= section.snapshots.has_cut;
@@ -256,10 +243,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
             }
         }
     }
-    shared
-        .run
-        .notices
-        .extend(is_shared_cut.then(|| Notice::ShortenedLogs.text()));
+    shared.run.notices.extend(is_shared_cut.then(|| Notice::ShortenedLogs.text()));
     whole.push(shared);
     // A guess that finds neither a role nor a term has read something else than the log of a Raft.
     let is_of_raft = |event: &Event| match &event.kind {
@@ -270,10 +254,7 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
     whole.retain(|builder| {
         let (run, is_test) = (&builder.run, builder.run.title.contains("Test ("));
         let has_context = run.clock != Clock::Order || patterns.names_nodes() || files.len() > 1;
-        let is_guess_sound = run
-            .events
-            .iter()
-            .any(|it| is_of_raft(it) && (has_context || it.node.is_none()));
+        let is_guess_sound = run.events.iter().any(|it| is_of_raft(it) && (has_context || it.node.is_none()));
         !builder.is_empty() && (!patterns.is_guessed() || is_guess_sound || is_test)
     });
     whole.into_iter().map(|builder| finish(builder, patterns)).collect()
@@ -282,31 +263,18 @@ pub(crate) fn read(scan: &mut Scan<'_>, files: &[u32], patterns: &Patterns) -> R
 fn finish(mut builder: Builder, patterns: &Patterns) -> Result<Run, Problem> {
     // One line says `S1`, and another one `1`.
     let speakers: BTreeSet<Node> = builder.run.events.iter().filter_map(|event| event.node).collect();
-    for other in (0..builder.run.nodes.len() as u32)
-        .map(Node)
-        .filter(|node| !speakers.contains(node))
-    {
-        let number = |node: Node| {
-            builder
-                .run
-                .name(node)
-                .trim_start_matches(|it: char| !it.is_ascii_digit())
-        };
-        let same: Vec<Node> = speakers
-            .iter()
-            .copied()
-            .filter(|it| !number(other).is_empty() && number(*it) == number(other))
-            .collect();
+    for other in (0..builder.run.nodes.len() as u32).map(Node).filter(|node| !speakers.contains(node)) {
+        let number = |node: Node| builder.run.name(node).trim_start_matches(|it: char| !it.is_ascii_digit());
+        let same: Vec<Node> =
+            speakers.iter().copied().filter(|it| !number(other).is_empty() && number(*it) == number(other)).collect();
         if let [speaker] = same[..] {
             builder.merge(other, speaker);
         }
     }
     let run = &mut builder.run;
     run.evidence.is_guessed = patterns.is_guessed();
-    run.notices
-        .extend(run.title.contains("Test (").then(|| Notice::OfCourse.text()));
-    run.notices
-        .extend(patterns.is_guessed().then(|| Notice::Guessed.text()));
+    run.notices.extend(run.title.contains("Test (").then(|| Notice::OfCourse.text()));
+    run.notices.extend(patterns.is_guessed().then(|| Notice::Guessed.text()));
     Ok(builder.finish()?)
 }
 
@@ -336,28 +304,21 @@ impl Log<'_> {
         let in_happenings = |field| happenings.iter().find_map(|(_, found)| found.get(field));
         let anywhere = |field| in_happenings(field).or_else(|| patterns.find(field, text)?.get(field));
         // In a pattern for an entry, the term is the entry's.
-        let own_terms = happenings
-            .iter()
-            .filter(|(name, _)| !["append", "apply"].contains(name));
+        let own_terms = happenings.iter().filter(|(name, _)| !["append", "apply"].contains(name));
         let term = own_terms.into_iter().find_map(|(_, found)| found.number("term"));
         let term = term.or_else(|| patterns.find("term", text)?.number("term"));
         if happenings.is_empty()
             && patterns.is_guessed()
             && line.number + END_LINES > file.lines()
             && may_end_reign(text)
-            && section
-                .leader
-                .is_some_and(|leader| anywhere("node").or(self.name) == Some(builder.run.name(leader)))
+            && section.leader.is_some_and(|leader| anywhere("node").or(self.name) == Some(builder.run.name(leader)))
         {
             section.doubtful = Some(line.number);
         }
         if happenings.is_empty() && term.is_none() || happenings.iter().any(|(name, _)| *name == "ignore") {
             return None;
         }
-        let (name, role) = (
-            anywhere("node").or(self.name),
-            happenings.iter().find(|(name, _)| is_role(name)),
-        );
+        let (name, role) = (anywhere("node").or(self.name), happenings.iter().find(|(name, _)| is_role(name)));
         if name.is_none() && role.is_some() {
             section.doubtful = Some(line.number);
         }
@@ -375,35 +336,21 @@ impl Log<'_> {
         if let Some((_, found)) = role.filter(|_| kinds.contains(&Kind::Role(Role::Leader))) {
             section.doubtful = None;
             let is_change = section.leader.replace(node) != Some(node);
-            let has_led = section
-                .previous
-                .get(&node)
-                .is_some_and(|(kinds, _)| kinds.contains(&Kind::Role(Role::Leader)));
+            let has_led =
+                section.previous.get(&node).is_some_and(|(kinds, _)| kinds.contains(&Kind::Role(Role::Leader)));
             // A node that wins again after another has stepped down in between, also if no line says so.
-            let is_victory = || {
-                WINS.iter()
-                    .any(|it| text[found.range.clone()].to_lowercase().contains(it))
-            };
+            let is_victory = || WINS.iter().any(|it| text[found.range.clone()].to_lowercase().contains(it));
             has_stepped_down = is_change && has_led && term.is_none() && is_victory();
             if has_stepped_down {
                 kinds.insert(0, Kind::Role(Role::Follower));
             }
         }
-        let has_own_term = kinds
-            .iter()
-            .any(|kind| matches!(kind, Kind::Role(_) | Kind::Start { .. }));
+        let has_own_term = kinds.iter().any(|kind| matches!(kind, Kind::Role(_) | Kind::Start { .. }));
         if let Some(term) = term {
             if Some(term) < known_term {
                 section.falling.get_or_insert(line.number);
             }
-            section.terms.insert(
-                node,
-                if has_own_term {
-                    term
-                } else {
-                    term.max(known_term.unwrap_or(0))
-                },
-            );
+            section.terms.insert(node, if has_own_term { term } else { term.max(known_term.unwrap_or(0)) });
             kinds.extend(kinds.is_empty().then_some(Kind::Term));
         }
         let said = (kinds, term);
@@ -416,11 +363,7 @@ impl Log<'_> {
         if section.builder.run.clock == Clock::Seconds && at_us < (before_us - 1_000_000).max(before_us / 2 - 100_000) {
             return Some(Read::ClockRestarts);
         }
-        let is_tied = || {
-            [line.number - 1, line.number + 1]
-                .map(|it| self.time_us(it))
-                .contains(&Some(at_us))
-        };
+        let is_tied = || [line.number - 1, line.number + 1].map(|it| self.time_us(it)).contains(&Some(at_us));
         let is_in_doubt = |kind: &Kind| matches!(kind, Kind::Append(_)) && self.is_sorted && is_tied();
         for kind in said.0.iter().filter(|kind| !is_in_doubt(kind)).cloned() {
             // A leader without a term keeps none: many candidates print theirs before they raise it.
@@ -435,16 +378,8 @@ impl Log<'_> {
 fn may_end_reign(line: &str) -> bool {
     let lower = line.to_lowercase();
     let has = |parts: &[&str]| parts.iter().any(|part| lower.contains(part));
-    has(&[
-        "to follower",
-        "resign",
-        "demot",
-        "crash",
-        "kill",
-        "disconnect",
-        "退",
-        "不再",
-    ]) || has(&["leader"]) && words(&lower).any(|word| is_denial(&word))
+    has(&["to follower", "resign", "demot", "crash", "kill", "disconnect", "退", "不再"])
+        || has(&["leader"]) && words(&lower).any(|word| is_denial(&word))
 }
 
 fn kind_of(
@@ -458,12 +393,7 @@ fn kind_of(
 ) -> Option<Kind> {
     let append = |index, entries, is_end| {
         let previous_term = None;
-        Kind::Append(Box::new(Append {
-            index,
-            previous_term,
-            entries,
-            is_end,
-        }))
+        Kind::Append(Box::new(Append { index, previous_term, entries, is_end }))
     };
     Some(match name {
         "start" => Kind::Start { may_be_empty: false },
@@ -489,11 +419,7 @@ fn kind_of(
         "length" => Kind::Length(found.number("last")?),
         "commit" => Kind::Commit(found.number("index")?),
         "apply" => Kind::Apply(found.number("index")?, Box::new(entry_of(found, builder))),
-        "send" => Kind::Send(Box::new(Message::new(
-            builder.node(found.get("to")?),
-            MessageKind::Other,
-            term,
-        ))),
+        "send" => Kind::Send(Box::new(Message::new(builder.node(found.get("to")?), MessageKind::Other, term))),
         "warning" => Kind::Warning(builder.text(shortened(&line[found.range.clone()]))),
         _ => Kind::Role(match &found.get("role").unwrap_or(name).to_ascii_lowercase()[..1] {
             "l" => Role::Leader,
@@ -505,8 +431,5 @@ fn kind_of(
 }
 
 fn entry_of(found: &Match<'_>, builder: &mut Builder) -> Entry {
-    Entry {
-        term: found.number("term"),
-        command: found.get("command").map(|command| builder.text(command)),
-    }
+    Entry { term: found.number("term"), command: found.get("command").map(|command| builder.text(command)) }
 }

@@ -25,13 +25,7 @@ const LEARNED_BYTES_MAX: usize = 100;
 const OWN_TERMS: [&str; 5] = ["currentterm", "current_term", "curterm", "currterm", "myterm"];
 const TERMS: [&str; 4] = ["term", "t", "epoch", "任期"];
 
-const TIMES: [&str; 5] = [
-    "{start}{time}",
-    "{start}[{time}]",
-    "\"time\":{time}",
-    "\"ts\":{time}",
-    "time={time}",
-];
+const TIMES: [&str; 5] = ["{start}{time}", "{start}[{time}]", "\"time\":{time}", "\"ts\":{time}", "time={time}"];
 
 /// Two numbers without a word. Either can be the node, and the other the term.
 const TWO_BARE_NUMBERS: &str = "[{number}] {number}{end}";
@@ -57,24 +51,12 @@ const NODES: [&str; 17] = [
 ];
 
 /// The places of a node without a word. A term can stand there too.
-const BARE_NODES: [&str; 4] = [
-    "[{#node}]",
-    "{start}{#node}",
-    "{start}{time} {#node}",
-    "{start}{time} {word} {#node}",
-];
+const BARE_NODES: [&str; 4] = ["[{#node}]", "{start}{#node}", "{start}{time} {#node}", "{start}{time} {word} {#node}"];
 
 const HAPPENINGS: [(&str, &[&str]); 10] = [
     (
         "ignore",
-        &[
-            "failed to become",
-            "cannot become",
-            "not become",
-            "not voting for",
-            "not vote for",
-            "try starting election",
-        ],
+        &["failed to become", "cannot become", "not become", "not voting for", "not vote for", "try starting election"],
     ),
     (
         "role",
@@ -104,16 +86,7 @@ const HAPPENINGS: [(&str, &[&str]); 10] = [
             "to={role}",
         ],
     ),
-    (
-        "leader",
-        &[
-            "achieved majority",
-            "won election",
-            "won the election",
-            "wins election",
-            "wins the election",
-        ],
-    ),
+    ("leader", &["achieved majority", "won election", "won the election", "wins election", "wins the election"]),
     (
         "candidate",
         &[
@@ -127,14 +100,7 @@ const HAPPENINGS: [(&str, &[&str]); 10] = [
     ),
     (
         "follower",
-        &[
-            "stepping down",
-            "steps down",
-            "stepped down",
-            "step down",
-            "no longer a leader",
-            "no longer the leader",
-        ],
+        &["stepping down", "steps down", "stepped down", "step down", "no longer a leader", "no longer the leader"],
     ),
     // A line about a change can also have the old role, so these come after the changes.
     (
@@ -177,23 +143,14 @@ const HAPPENINGS: [(&str, &[&str]); 10] = [
 ];
 
 /// How Go prints a log that begins with an empty entry, and each of its entries.
-const LOGS: [(&str, &str); 2] = [
-    ("[{0 <nil>}{log}]", "{{term} {command}}"),
-    ("[{<nil> 0}{log}]", "{{command} {term}}"),
-];
+const LOGS: [(&str, &str); 2] =
+    [("[{0 <nil>}{log}]", "{{term} {command}}"), ("[{<nil> 0}{log}]", "{{command} {term}}")];
 
 /// Compiles a template. Those that every guess tries are compiled only once.
 fn compiled(text: &str) -> Option<Cow<'static, Template>> {
     static USUAL: LazyLock<BTreeMap<&str, Template>> = LazyLock::new(|| {
         let happenings = HAPPENINGS.into_iter().flat_map(|(_, templates)| templates).copied();
-        let others = [
-            &TIMES[..],
-            &NODES,
-            &BARE_NODES,
-            &[TWO_BARE_NUMBERS],
-            &LOGS.map(|(log, _)| log),
-        ]
-        .concat();
+        let others = [&TIMES[..], &NODES, &BARE_NODES, &[TWO_BARE_NUMBERS], &LOGS.map(|(log, _)| log)].concat();
         let compile = |text| Some((text, Template::parse(text).ok()?));
         happenings.chain(others).filter_map(compile).collect()
     });
@@ -214,9 +171,7 @@ pub(crate) fn guess(files: &Files, which: &[u32]) -> Patterns {
         let later = (each as u32 + 1..=file.lines()).step_by(file.lines() as usize / each + 1);
         let lines = (1..=each as u32).chain(later).filter_map(|number| file.line(number));
         // A chat can put an empty line after each line, which would halve the share of lines that fit a pattern.
-        lines
-            .filter(|line| line.len() < 2_000 && !line.trim().is_empty())
-            .collect::<Vec<_>>()
+        lines.filter(|line| line.len() < 2_000 && !line.trim().is_empty()).collect::<Vec<_>>()
     };
     let per_file: Vec<Vec<&str>> = which.iter().map(lines_of).collect();
     let lines = per_file.concat();
@@ -225,9 +180,7 @@ pub(crate) fn guess(files: &Files, which: &[u32]) -> Patterns {
 
     let is_course_time = |word: &str| (6..9).contains(&word.len()) && word.bytes().all(|byte| byte.is_ascii_digit());
     let has_time_within = |words: usize| {
-        let timed = lines
-            .iter()
-            .filter(|line| line.split_whitespace().take(words).any(is_course_time));
+        let timed = lines.iter().filter(|line| line.split_whitespace().take(words).any(is_course_time));
         timed.count() * 3 > lines.len()
     };
     // A CI service puts its own time first.
@@ -238,17 +191,8 @@ pub(crate) fn guess(files: &Files, which: &[u32]) -> Patterns {
         rules.push("unit: 0.1 ms".to_owned());
         // A term can stand between the time and the topic, as in `008260 T0002 LEAD S1`.
         let is_before_topic = has_s && count("{start}{number} T{number} {word} S{number}") * 4 < lines.len();
-        rules.push(format!(
-            "time: {}",
-            if is_before_topic { COURSE_TIME } else { "{start}{time}" }
-        ));
-    } else if lines
-        .iter()
-        .filter(|line| crate::timestamp::first(line).is_some())
-        .count()
-        * 3
-        < lines.len()
-    {
+        rules.push(format!("time: {}", if is_before_topic { COURSE_TIME } else { "{start}{time}" }));
+    } else if lines.iter().filter(|line| crate::timestamp::first(line).is_some()).count() * 3 < lines.len() {
         // A single digit at the start of each line is a node.
         let has_digit_first = |line: &&&str| {
             let rest = line.trim_start_matches([' ', '[']).as_bytes();
@@ -265,12 +209,7 @@ pub(crate) fn guess(files: &Files, which: &[u32]) -> Patterns {
 
     let mut later = guess_terms(&lines);
     for (name, templates) in HAPPENINGS {
-        later.extend(
-            templates
-                .iter()
-                .filter(|it| count(it) > 0)
-                .map(|it| format!("{name}: {it}")),
-        );
+        later.extend(templates.iter().filter(|it| count(it) > 0).map(|it| format!("{name}: {it}")));
     }
     if let Some((log, entry)) = LOGS.into_iter().find(|(log, _)| count(log) > 0) {
         later.extend([format!("log: {log}"), format!("entry: {entry}")]);
@@ -316,12 +255,8 @@ fn guess_terms(lines: &[&str]) -> Vec<String> {
             let lower = word.to_ascii_lowercase();
             let mut known = OWN_TERMS.into_iter().chain(TERMS);
             let word = known.find(|it| lower == *it || !it.is_ascii() && lower.ends_with(it))?;
-            shape.slots[slot]
-                .value
-                .filter(|_| signs.chars().all(|it| " :=[({<\"#->：".contains(it)))?;
-            let is_in_name = before
-                .strip_suffix(['-', '/', '\''])
-                .is_some_and(|it| it.ends_with(char::is_alphabetic))
+            shape.slots[slot].value.filter(|_| signs.chars().all(|it| " :=[({<\"#->：".contains(it)))?;
+            let is_in_name = before.strip_suffix(['-', '/', '\'']).is_some_and(|it| it.ends_with(char::is_alphabetic))
                 || after.starts_with(|it: char| it.is_ascii_alphabetic());
             match word {
                 "t" if is_in_name || signs == "=" => None,
@@ -341,10 +276,7 @@ fn guess_terms(lines: &[&str]) -> Vec<String> {
 fn denial(patterns: &Patterns, line: &str) -> Option<String> {
     const STOPS: [char; 6] = [',', ';', '.', '!', '(', '，'];
     let range = patterns.leader_in(line)?.range;
-    let (before, after) = (
-        line[..range.start].rsplit(STOPS).next()?,
-        line[range.end..].split(STOPS).next()?,
-    );
+    let (before, after) = (line[..range.start].rsplit(STOPS).next()?, line[range.end..].split(STOPS).next()?);
     let phrase = line[range].split(|it: char| it.is_ascii_digit()).next_back()?;
     // A field such as `state=leader` is true whatever the sentence around it says.
     if phrase.contains([':', '=']) {
@@ -359,10 +291,7 @@ fn denial(patterns: &Patterns, line: &str) -> Option<String> {
 /// Returns a template for the first number of a line, if it follows a word at the start, as in `peer#2`.
 fn first_label(shape: &Shape<'_>) -> Option<String> {
     const OF_OTHERS: [&str; 7] = ["to", "from", "for", "with", "leader", "follower", "candidate"];
-    let slot = shape
-        .slots
-        .iter()
-        .position(|it| it.value.is_some_and(|it| it <= NODE_MAX))?;
+    let slot = shape.slots.iter().position(|it| it.value.is_some_and(|it| it <= NODE_MAX))?;
     let (word, signs) = shape.label(slot);
     let is_label =
         !word.is_empty() && !OF_OTHERS.contains(&&*word.to_lowercase()) && words(shape.texts[slot]).count() <= 2;
@@ -374,23 +303,14 @@ fn opening(patterns: &Patterns, line: &str, has_terms: bool) -> Option<(String, 
     const OF_OTHERS: [&str; 8] = ["to", "from", "for", "with", "index", "log", "term", "got"];
     let shape = patterns.shape(line);
     let has_time = patterns.time(line).is_some_and(|(range, _)| range.start == 0);
-    let (slot, text) = (
-        shape.slots.get(usize::from(has_time))?,
-        shape.texts[usize::from(has_time)],
-    );
+    let (slot, text) = (shape.slots.get(usize::from(has_time))?, shape.texts[usize::from(has_time)]);
     let is_term = patterns.find("term", line).and_then(|it| it.place("term")) == Some(slot.range.clone());
     // Of two bare numbers, either can be the term.
-    let has_word = [text, shape.texts[usize::from(has_time) + 1]]
-        .iter()
-        .any(|it| it.contains(char::is_alphabetic));
+    let has_word = [text, shape.texts[usize::from(has_time) + 1]].iter().any(|it| it.contains(char::is_alphabetic));
     let is_label =
         (has_terms || has_word) && words(text).count() <= 2 && !words(text).any(|it| OF_OTHERS.contains(&&*it));
     let node = slot.value.filter(|it| *it <= NODE_MAX && is_label && !is_term)?;
-    let head = if has_time {
-        format!("{{time}}{text}")
-    } else {
-        text.trim_start().to_owned()
-    };
+    let head = if has_time { format!("{{time}}{text}") } else { text.trim_start().to_owned() };
     Some((format!("{{start}}{head}{{#node}}"), node))
 }
 
@@ -398,11 +318,7 @@ fn opening(patterns: &Patterns, line: &str, has_terms: bool) -> Option<(String, 
 fn openings(patterns: &Patterns, lines: &[&str], has_terms: bool) -> Option<Vec<String>> {
     let all = |has_terms| lines.iter().filter_map(move |line| opening(patterns, line, has_terms));
     let usual = commonest(all(has_terms).map(|(template, _)| template));
-    let nodes = Vec::from_iter(
-        all(true)
-            .filter(|(template, _)| usual.contains(template))
-            .map(|(_, node)| node),
-    );
+    let nodes = Vec::from_iter(all(true).filter(|(template, _)| usual.contains(template)).map(|(_, node)| node));
     (nodes.iter().any(|node| *node != nodes[0]) && nodes.len() * 10 >= lines.len() * 9).then_some(usual)
 }
 
@@ -415,18 +331,13 @@ fn guess_node(files: &[Vec<&str>], patterns: &Patterns) -> Option<Vec<String>> {
     let (lines, others): (Vec<&str>, Vec<&str>) = own.partition(matters);
     let lines = if lines.is_empty() { others } else { lines };
     let taken = |line: &&str| {
-        [
-            patterns.time(line).map(|(range, _)| range),
-            patterns.find("term", line).and_then(|it| it.place("term")),
-        ]
+        [patterns.time(line).map(|(range, _)| range), patterns.find("term", line).and_then(|it| it.place("term"))]
     };
     let taken: Vec<_> = lines.iter().map(taken).collect();
     let has_terms = taken.iter().filter(|[_, term]| term.is_some()).count() * 2 > lines.len();
     let learned = commonest(lines.iter().filter_map(|line| first_label(&patterns.shape(line))));
     let is_alone = count_in(&lines, TWO_BARE_NUMBERS) * 2 <= lines.len();
-    let bare = BARE_NODES
-        .into_iter()
-        .filter(|it| has_terms || it.starts_with('[') && is_alone);
+    let bare = BARE_NODES.into_iter().filter(|it| has_terms || it.starts_with('[') && is_alone);
     let all = NODES.into_iter().chain(learned.iter().map(String::as_str)).chain(bare);
     let scores = all.filter_map(|text| {
         let template = compiled(text)?;

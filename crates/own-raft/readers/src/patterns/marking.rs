@@ -52,16 +52,9 @@ impl Patterns {
     pub fn samples(&self, files: &Files) -> Vec<Sample> {
         let (mut samples, mut positions) = (Vec::<Sample>::new(), HashMap::new());
         for (file, source) in (0..).zip(&files.all) {
-            for (number, text) in (1..)
-                .zip(source.text().lines())
-                .take(LINES_MAX.div_ceil(files.all.len()))
-            {
+            for (number, text) in (1..).zip(source.text().lines()).take(LINES_MAX.div_ceil(files.all.len())) {
                 let text = &text[..text.floor_char_boundary(400)];
-                let shape: String = text
-                    .chars()
-                    .filter(|letter| !letter.is_ascii_digit())
-                    .take(100)
-                    .collect();
+                let shape: String = text.chars().filter(|letter| !letter.is_ascii_digit()).take(100).collect();
                 if let Some(position) = positions.get(&shape) {
                     let sample: &mut Sample = &mut samples[*position];
                     sample.count += 1;
@@ -78,13 +71,8 @@ impl Patterns {
         let mut marks: Vec<Option<&str>> = vec![None; text.len()];
         let mut mark = |name, range: Range<usize>| marks[range].fill(Some(name));
         let happenings = self.happenings(text);
-        happenings
-            .iter()
-            .for_each(|(name, found)| mark(*name, found.range.clone()));
-        let common = ["node", "term"]
-            .into_iter()
-            .filter_map(|name| self.find(name, text))
-            .collect::<Vec<_>>();
+        happenings.iter().for_each(|(name, found)| mark(*name, found.range.clone()));
+        let common = ["node", "term"].into_iter().filter_map(|name| self.find(name, text)).collect::<Vec<_>>();
         for found in common.iter().chain(happenings.iter().map(|(_, found)| found)) {
             found.fields.iter().for_each(|(name, range)| mark(*name, range.clone()));
         }
@@ -92,19 +80,11 @@ impl Patterns {
         let mut start = 0;
         let spans = marks.chunk_by(|a, b| a == b).map(|same| {
             start += same.len();
-            Span {
-                text: text[start - same.len()..start].to_owned(),
-                name: same[0].map(str::to_owned),
-            }
+            Span { text: text[start - same.len()..start].to_owned(), name: same[0].map(str::to_owned) }
         });
         let mut names: Vec<String> = happenings.iter().map(|(name, _)| (*name).to_owned()).collect();
         names.extend(go_test::recognise(text).map(|_| "tester".to_owned()));
-        Sample {
-            line,
-            spans: spans.collect(),
-            names,
-            count: 1,
-        }
+        Sample { line, spans: spans.collect(), names, count: 1 }
     }
 
     /// Returns the text of these patterns with one more for a mark. Returns `None` if the marked part lacks what its pattern needs.
@@ -134,11 +114,7 @@ impl Patterns {
     /// Returns the text of these patterns with a new first one, and without the lines that it replaces.
     pub(super) fn with_rule(&self, rule: &str, is_replaced: impl Fn(&str) -> bool) -> String {
         let mut lines: Vec<&str> = self.text().lines().filter(|line| !is_replaced(line)).collect();
-        let is_head = |line: &&&str| {
-            ["#", "version", "guessed", "unit"]
-                .iter()
-                .any(|start| line.starts_with(start))
-        };
+        let is_head = |line: &&&str| ["#", "version", "guessed", "unit"].iter().any(|start| line.starts_with(start));
         lines.insert(lines.iter().take_while(is_head).count(), rule);
         lines.join("\n") + "\n"
     }
@@ -181,10 +157,7 @@ fn entry(marked: &str) -> Option<String> {
 /// Replaces the first numbers of a text by these fields, and the others by `{number}`. Returns `None` if it has too few.
 fn generalised(text: &str, fields: &[&str]) -> Option<String> {
     let (mut template, mut fields) = (String::new(), fields.iter());
-    for part in text
-        .as_bytes()
-        .chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit())
-    {
+    for part in text.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit()) {
         match part[0].is_ascii_digit() {
             true => template += &format!("{{{}}}", fields.next().unwrap_or(&"number")),
             false => template += &String::from_utf8_lossy(part),

@@ -88,10 +88,7 @@ impl Patterns {
         for (file, source) in (0..).zip(&files.all) {
             let mut test = 0;
             let is_node = self.is_file_a_node(files.all.len()) && !go_test::has_tests(source.text());
-            for (number, text) in (1..)
-                .zip(source.text().lines())
-                .take(LINES_MAX.div_ceil(files.all.len()))
-            {
+            for (number, text) in (1..).zip(source.text().lines()).take(LINES_MAX.div_ceil(files.all.len())) {
                 if go_test::is_of_no_node(text) {
                     if let Some(TesterLine::Begins(_) | TesterLine::Ends) = go_test::recognise(text) {
                         tests += 1;
@@ -102,10 +99,7 @@ impl Patterns {
                 let text = &text[..text.floor_char_boundary(BYTES_MAX)];
                 let (leader, shape) = (self.find("leader", text), self.shape(text));
                 let place = |field| {
-                    leader
-                        .as_ref()
-                        .and_then(|it| it.place(field))
-                        .or_else(|| self.find(field, text)?.place(field))
+                    leader.as_ref().and_then(|it| it.place(field)).or_else(|| self.find(field, text)?.place(field))
                 };
                 let places = ["node", "term"].map(place);
                 let [node_at, term_at] = places.clone().map(|place| Some(place?.end));
@@ -124,47 +118,22 @@ impl Patterns {
                 let position = *positions.entry(wording).or_insert(groups.len());
                 groups.resize_with(groups.len().max(position + 1), Vec::new);
                 let line = Line { file, number };
-                groups[position].push(Seen {
-                    line,
-                    text,
-                    shape,
-                    test,
-                    node,
-                    term,
-                    node_at,
-                    term_at,
-                    is_later,
-                });
+                groups[position].push(Seen { line, text, shape, test, node, term, node_at, term_at, is_later });
             }
         }
-        (
-            groups
-                .into_iter()
-                .filter_map(|lines| Group::of(lines, self.has("term")))
-                .collect(),
-            activity,
-        )
+        (groups.into_iter().filter_map(|lines| Group::of(lines, self.has("term"))).collect(), activity)
     }
 
     fn offer(&self, group: &Group<'_>) -> Option<Offer> {
         let (first, rule) = (&group.lines[0], format!("leader: {}", group.template()));
         // The person's choice outweighs a guessed negation.
         let text = self.with_rule(&rule, |line| {
-            let ignored = line
-                .strip_prefix("ignore:")
-                .and_then(|it| Template::parse(it.trim()).ok());
+            let ignored = line.strip_prefix("ignore:").and_then(|it| Template::parse(it.trim()).ok());
             ignored.is_some_and(|it| it.is_in(first.text))
         });
         let patterns = Patterns::parse(&text).ok().filter(|it| it.says_leader(first.text))?;
-        let sample = Sample {
-            count: group.lines.len(),
-            ..patterns.sample(first.line, first.text)
-        };
-        Some(Offer {
-            sample,
-            rule,
-            patterns: text,
-        })
+        let sample = Sample { count: group.lines.len(), ..patterns.sample(first.line, first.text) };
+        Some(Offer { sample, rule, patterns: text })
     }
 }
 
@@ -185,9 +154,8 @@ impl<'a> Group<'a> {
         let columns: Vec<_> = (0..first.shape.slots.len()).filter_map(column).collect();
         let varies = |values: &[(usize, u64)]| values.iter().any(|it| it.1 != values[0].1);
         let node_beside = |term: Option<usize>| {
-            let small = columns
-                .iter()
-                .filter(|(slot, values)| Some(*slot) != term && values.iter().all(|it| it.1 <= NODE_MAX));
+            let small =
+                columns.iter().filter(|(slot, values)| Some(*slot) != term && values.iter().all(|it| it.1 <= NODE_MAX));
             small
                 .filter(|(slot, _)| !first.shape.label(*slot).0.to_ascii_lowercase().ends_with("term"))
                 .min_by_key(|(_, values)| values.len() > 2 && !varies(values))
@@ -196,9 +164,7 @@ impl<'a> Group<'a> {
         // A term begins low, and never falls in a test.
         let rising = columns.iter().rev().find(|(slot, values)| {
             let label = first.shape.label(*slot).0.to_ascii_lowercase();
-            let is_index = ["index", "idx", "commit", "len", "log", "entr"]
-                .iter()
-                .any(|it| label.contains(it));
+            let is_index = ["index", "idx", "commit", "len", "log", "entr"].iter().any(|it| label.contains(it));
             let is_peer = ["s", "from", "to", "server", "node", "peer"].contains(&&*label);
             let leaves_node = first.node.is_some() || node_beside(Some(*slot)).is_some();
             (1..100).contains(&values[0].1)
@@ -211,27 +177,14 @@ impl<'a> Group<'a> {
         // The patterns may know only another wording of the term.
         let named = columns.iter().find(|(slot, _)| {
             let label = first.shape.texts[*slot].rsplit([',', ':']).next().unwrap_or_default();
-            first.term_at.is_none()
-                && words(label)
-                    .filter(|it| !["my", "current", "is"].contains(&&**it))
-                    .eq(["term"])
+            first.term_at.is_none() && words(label).filter(|it| !["my", "current", "is"].contains(&&**it)).eq(["term"])
         });
-        let term = named
-            .or(rising.filter(|_| first.term.is_none() && !has_terms))
-            .map(|(slot, _)| *slot);
-        let speaker = first
-            .shape
-            .speaking_leader()
-            .filter(|it| Some(*it) != term && columns.iter().any(|(slot, _)| slot == it));
-        let node = if first.node.is_some() || speaker.is_some() {
-            speaker
-        } else {
-            Some(node_beside(term)?)
-        };
+        let term = named.or(rising.filter(|_| first.term.is_none() && !has_terms)).map(|(slot, _)| *slot);
+        let speaker =
+            first.shape.speaking_leader().filter(|it| Some(*it) != term && columns.iter().any(|(slot, _)| slot == it));
+        let node = if first.node.is_some() || speaker.is_some() { speaker } else { Some(node_beside(term)?) };
         for seen in &mut lines {
-            seen.node = node
-                .map(|slot| &seen.text[seen.shape.slots[slot].range.clone()])
-                .or(seen.node);
+            seen.node = node.map(|slot| &seen.text[seen.shape.slots[slot].range.clone()]).or(seen.node);
             seen.term = term.map_or(seen.term, |slot| seen.shape.slots[slot].value);
         }
         Some(Group { lines, node, term })
@@ -257,8 +210,7 @@ impl<'a> Group<'a> {
         }
         let alone = own.iter().filter(|((_, term), nodes)| *term > 0 && nodes.len() == 1);
         let busiest = alone.clone().filter(|(term, nodes)| {
-            all.get(term)
-                .is_none_or(|all| nodes.keys().all(|node| all.get(node) == all.values().max()))
+            all.get(term).is_none_or(|all| nodes.keys().all(|node| all.get(node) == all.values().max()))
         });
         let later = self.lines.iter().filter(|it| it.is_later).count();
         let once = share(own.values().map(BTreeMap::len).sum(), count);
@@ -270,27 +222,15 @@ impl<'a> Group<'a> {
 
     /// Returns points for known words. Logs in other languages often keep the English names of the roles.
     fn hint(&self, patterns: &Patterns) -> f64 {
-        const ROUTINE: [&str; 9] = [
-            "heartbeat",
-            "append",
-            "commit",
-            "snapshot",
-            "command",
-            "follower",
-            "timeout",
-            "start",
-            "send",
-        ];
+        const ROUTINE: [&str; 9] =
+            ["heartbeat", "append", "commit", "snapshot", "command", "follower", "timeout", "start", "send"];
         let first = &self.lines[0];
         if patterns.says_leader(first.text) {
             return 6.0;
         }
         let text = first.shape.wording().join(" ").to_lowercase();
         let has = |parts: &[&str]| f64::from(parts.iter().any(|part| text.contains(part)));
-        let is_other = patterns
-            .happenings(first.text)
-            .iter()
-            .any(|(name, _)| is_role(name) || *name == "vote");
+        let is_other = patterns.happenings(first.text).iter().any(|(name, _)| is_role(name) || *name == "vote");
         if is_other || words(&text).any(|word| is_denial(&word)) {
             return -1.0;
         }

@@ -55,13 +55,8 @@ impl Patterns {
     /// Returns the first line that is wrong, with the reason.
     pub fn parse(text: &str) -> Result<Patterns, Problem> {
         let text = typography::plain(text.to_owned());
-        let mut patterns = Patterns {
-            text: text.clone(),
-            rules: Vec::new(),
-            unit_s: 1.0,
-            first_index: 1,
-            is_guessed: false,
-        };
+        let mut patterns =
+            Patterns { text: text.clone(), rules: Vec::new(), unit_s: 1.0, first_index: 1, is_guessed: false };
         let lines = (1..).zip(text.lines().map(str::trim));
         // Patterns that were copied from Markdown can bring the fence of their block along.
         let is_skipped = |line: &str| line.is_empty() || line.starts_with('#') || line.starts_with("```");
@@ -85,10 +80,8 @@ impl Patterns {
             "first index" => self.first_index = value.parse().map_err(|_| Mistake::Value("first index: 0"))?,
             _ if value.is_empty() => return Err(Mistake::NoName),
             lower => {
-                let (name, needed) = NAMES
-                    .into_iter()
-                    .find(|(known, _)| *known == lower)
-                    .ok_or(Mistake::UnknownName(name))?;
+                let (name, needed) =
+                    NAMES.into_iter().find(|(known, _)| *known == lower).ok_or(Mistake::UnknownName(name))?;
                 let template = Template::parse(value)?;
                 if let Some(field) = needed.iter().find(|field| !template.has(field)) {
                     return Err(Mistake::Lacks(field));
@@ -111,10 +104,7 @@ impl Patterns {
 
     /// Returns the text of the file without the mark that says that they are guessed.
     pub fn confirmed(&self) -> String {
-        let lines = self
-            .text
-            .lines()
-            .filter(|line| !line.trim_start().to_ascii_lowercase().starts_with("guessed"));
+        let lines = self.text.lines().filter(|line| !line.trim_start().to_ascii_lowercase().starts_with("guessed"));
         lines.flat_map(|line| [line, "\n"]).collect()
     }
 
@@ -159,10 +149,7 @@ impl Patterns {
     pub(super) fn happenings<'a>(&self, line: &'a str) -> Vec<(&'static str, Match<'a>)> {
         let group = |name| if is_role(name) { "role" } else { name };
         let mut found: Vec<(&str, Match<'_>)> = Vec::new();
-        for (name, template) in self
-            .rules
-            .iter()
-            .filter(|(name, _)| !["time", "node", "term", "entry"].contains(name))
+        for (name, template) in self.rules.iter().filter(|(name, _)| !["time", "node", "term", "entry"].contains(name))
         {
             if !found.iter().any(|(other, _)| group(other) == group(name)) && template.is_in(line) {
                 found.extend(template.find(line).map(|it| (*name, it)));
@@ -178,10 +165,7 @@ impl Patterns {
         }
         let range = self.find("time", line)?.place("time")?;
         let text = &line[range.clone()];
-        let number = text
-            .parse()
-            .ok()
-            .map(|steps: f64| Timestamp::of_seconds(steps * self.unit_s));
+        let number = text.parse().ok().map(|steps: f64| Timestamp::of_seconds(steps * self.unit_s));
         Some((range, number.or_else(|| Timestamp::of_text(text))?))
     }
 }
@@ -200,10 +184,6 @@ fn seconds_of(text: &str) -> Option<f64> {
         "ns" => 1e-9,
         _ => return None,
     };
-    let count: f64 = if count.trim().is_empty() {
-        1.0
-    } else {
-        count.trim().parse().ok()?
-    };
+    let count: f64 = if count.trim().is_empty() { 1.0 } else { count.trim().parse().ok()? };
     (count > 0.0).then_some(count * unit_s)
 }

@@ -45,20 +45,13 @@ impl<'a> Shape<'a> {
                 texts.push(&text[..list.unwrap_or(text.len())]);
                 return Shape { slots, texts };
             };
-            let is_negative = text
-                .strip_suffix('-')
-                .is_some_and(|it| it.ends_with([' ', ':', '=', '[']));
+            let is_negative = text.strip_suffix('-').is_some_and(|it| it.ends_with([' ', ':', '=', '[']));
             let (range, value) = match time {
                 Some(time) if time.start == at => (time, None),
                 _ if has_next('.') => (at..end_of_digits(end + 1), None),
                 _ if end > at + 1 && line[..at].ends_with('/') && line[at..].starts_with('0') => (at..end, None),
                 _ if is_negative => (at - 1..end, None),
-                _ if [".go:", ".rs:", ".py:", ".cc:", ".java:"]
-                    .iter()
-                    .any(|it| text.ends_with(it)) =>
-                {
-                    (at..end, None)
-                }
+                _ if [".go:", ".rs:", ".py:", ".cc:", ".java:"].iter().any(|it| text.ends_with(it)) => (at..end, None),
                 _ => (at..end, line[at..end].parse().ok()),
             };
             texts.push(&line[start..range.start]);
@@ -75,10 +68,7 @@ impl<'a> Shape<'a> {
 
     /// Returns the first slot that can be a node, if the line begins as `Leader 2 sends` does.
     pub(super) fn speaking_leader(&self) -> Option<usize> {
-        let slot = self
-            .slots
-            .iter()
-            .position(|it| it.value.is_some_and(|it| it <= NODE_MAX))?;
+        let slot = self.slots.iter().position(|it| it.value.is_some_and(|it| it <= NODE_MAX))?;
         words(self.texts[slot]).eq(["leader"]).then_some(slot)
     }
 

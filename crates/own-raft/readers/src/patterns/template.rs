@@ -8,9 +8,7 @@ use crate::problem::Mistake;
 use crate::timestamp;
 
 /// The placeholders that take a value from the line.
-pub(super) const FIELDS: [&str; 10] = [
-    "time", "node", "term", "role", "for", "to", "index", "command", "log", "last",
-];
+pub(super) const FIELDS: [&str; 10] = ["time", "node", "term", "role", "for", "to", "index", "command", "log", "last"];
 /// The placeholders that only skip something, with their expressions.
 const FILLERS: [(&str, &str); 5] = [
     ("number", r"\d+(?:\.\d+)?"),
@@ -67,12 +65,7 @@ impl Template {
                     return Err(Mistake::Twice(field));
                 }
                 fields.push(field);
-                expression += &group(
-                    field,
-                    name.starts_with('#'),
-                    &std::mem::take(&mut word),
-                    after.is_empty(),
-                );
+                expression += &group(field, name.starts_with('#'), &std::mem::take(&mut word), after.is_empty());
                 rest = after;
             } else if let Some((_, filler)) = FILLERS.iter().find(|(filler, _)| *filler == name) {
                 expression += &(std::mem::take(&mut word) + filler);
@@ -92,11 +85,7 @@ impl Template {
             }
         }
         expression += &word;
-        let regex = RegexBuilder::new(&expression)
-            .unicode(false)
-            .case_insensitive(true)
-            .size_limit(1 << 20)
-            .build();
+        let regex = RegexBuilder::new(&expression).unicode(false).case_insensitive(true).size_limit(1 << 20).build();
         let regex = regex.map_err(|_| Mistake::TooLong)?;
         Ok(Template { regex, fields })
     }
@@ -110,9 +99,7 @@ impl Template {
     }
 
     pub(super) fn find_all<'a>(&self, line: &'a str) -> impl Iterator<Item = Match<'a>> {
-        self.regex
-            .captures_iter(line)
-            .map(move |captures| self.match_of(line, &captures))
+        self.regex.captures_iter(line).map(move |captures| self.match_of(line, &captures))
     }
 
     /// Reports whether it matches. For a line that does not, this is faster than [`Template::find`].
@@ -125,9 +112,7 @@ impl Template {
         Match {
             line,
             range: captures.get_match().range(),
-            fields: groups
-                .filter_map(|(name, group)| Some((*name, group?.range())))
-                .collect(),
+            fields: groups.filter_map(|(name, group)| Some((*name, group?.range()))).collect(),
         }
     }
 }

@@ -48,21 +48,16 @@ fn leads(run: &Run) -> BTreeMap<(Node, Node), i64> {
         let is_once = |kind| matches!(kind, MessageKind::RequestVote | MessageKind::Vote);
         match &event.kind {
             Kind::Send(it) if is_once(it.kind) => {
-                sent.entry((node, Some(it.peer), it.kind, it.term))
-                    .or_insert(event.at_us);
+                sent.entry((node, Some(it.peer), it.kind, it.term)).or_insert(event.at_us);
             }
             Kind::Receive(it) if is_once(it.kind) => {
                 received.insert((node, (it.peer, Some(node), it.kind, it.term)), event.at_us);
             }
             Kind::Role(Role::Leader) if !event.is_inferred => {
-                sent.entry((node, None, MessageKind::Heartbeat, event.term))
-                    .or_insert(event.at_us);
+                sent.entry((node, None, MessageKind::Heartbeat, event.term)).or_insert(event.at_us);
             }
             Kind::Led(leader, term) | Kind::Names(leader, Some(term)) => {
-                received.insert(
-                    (node, (*leader, None, MessageKind::Heartbeat, Some(*term))),
-                    event.at_us,
-                );
+                received.insert((node, (*leader, None, MessageKind::Heartbeat, Some(*term))), event.at_us);
             }
             _ => {}
         }

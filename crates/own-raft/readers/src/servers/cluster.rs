@@ -99,26 +99,15 @@ impl Cluster {
             Group::Region(region) => format!("region {region}"),
             Group::Named(name) => name.to_owned(),
         };
-        Cluster {
-            builder: Builder::new(format, &title),
-            ..Cluster::default()
-        }
+        Cluster { builder: Builder::new(format, &title), ..Cluster::default() }
     }
 
     /// Selects the stream of the next line. Returns the position of its first event.
     pub(super) fn begin_line(&mut self, file: u32, tag: &str, time: Option<Timestamp>) -> usize {
-        if self
-            .streams
-            .get(self.current)
-            .is_none_or(|it| (it.file, &*it.tag) != (file, tag))
-        {
+        if self.streams.get(self.current).is_none_or(|it| (it.file, &*it.tag) != (file, tag)) {
             self.current = *self.by_tag.entry((file, tag.to_owned())).or_insert_with(|| {
                 let tag = tag.to_owned();
-                self.streams.push(Stream {
-                    file,
-                    tag,
-                    ..Stream::default()
-                });
+                self.streams.push(Stream { file, tag, ..Stream::default() });
                 self.streams.len() - 1
             });
         }
@@ -145,10 +134,7 @@ impl Cluster {
     /// Notes that the line is from a node that does not say its name. Where the time falls, the log of another node has been appended.
     pub(super) fn nameless_speaker(&mut self, at_us: i64) -> Node {
         const DISORDER_US_MAX: i64 = 1_000_000;
-        let known = self
-            .stream()
-            .nameless
-            .filter(|(_, last_us)| last_us - at_us <= DISORDER_US_MAX);
+        let known = self.stream().nameless.filter(|(_, last_us)| last_us - at_us <= DISORDER_US_MAX);
         let node = known.map(|(node, _)| node).unwrap_or_else(|| {
             self.nameless += 1;
             self.builder.node(&format!("#{}", self.nameless))
@@ -161,12 +147,7 @@ impl Cluster {
     /// Notes that only a leader writes this line. See [`implied`].
     pub(super) fn push_as_leader(&mut self, sentence: &Sentence<'_>, term: Option<u64>) {
         self.push(sentence, term, Kind::Role(Role::Leader));
-        self.builder
-            .run
-            .events
-            .last_mut()
-            .into_iter()
-            .for_each(|event| event.is_inferred = true);
+        self.builder.run.events.last_mut().into_iter().for_each(|event| event.is_inferred = true);
     }
 
     fn claim_waiting(&mut self, stream: usize, node: Node) {
@@ -174,15 +155,9 @@ impl Cluster {
         stream.node = Some(node);
         stream.nodes.insert(node);
         for position in stream.waiting.drain(..) {
-            self.builder
-                .run
-                .events
-                .get_mut(position)
-                .into_iter()
-                .for_each(|event| event.node = Some(node));
+            self.builder.run.events.get_mut(position).into_iter().for_each(|event| event.node = Some(node));
         }
-        self.rosters
-            .extend(stream.roster.drain(..).map(|member| (node, member)));
+        self.rosters.extend(stream.roster.drain(..).map(|member| (node, member)));
     }
 
     /// Notes that the speaker lists this node as a member of its cluster.
@@ -199,16 +174,12 @@ impl Cluster {
         if stream.node.is_none() {
             stream.waiting.push(self.builder.run.events.len());
         }
-        self.builder
-            .push(sentence.at_us, sentence.line, stream.node, term, kind);
+        self.builder.push(sentence.at_us, sentence.line, stream.node, term, kind);
     }
 
     /// Notes that the process of a stream has ended, if the stream has one node.
     pub(super) fn stop(&mut self, file: u32, tag: &str, at_us: i64, line: Line) {
-        let stream = self
-            .by_tag
-            .get(&(file, tag.to_owned()))
-            .map(|position| &self.streams[*position]);
+        let stream = self.by_tag.get(&(file, tag.to_owned())).map(|position| &self.streams[*position]);
         if let Some(node) = stream.filter(|it| it.is_of_one_node()).and_then(|it| it.node) {
             self.builder.push(at_us, line, Some(node), None, Kind::Stop);
         }
@@ -219,8 +190,7 @@ impl Cluster {
         for stream in self.streams.iter().filter(|it| it.is_of_one_node()) {
             // The line may be cut within its term.
             if let Some((_, at_us, line)) = stream.won {
-                self.builder
-                    .push(at_us, line, stream.node, None, Kind::Role(Role::Leader));
+                self.builder.push(at_us, line, stream.node, None, Kind::Role(Role::Leader));
             }
         }
     }
@@ -246,22 +216,13 @@ impl Cluster {
                 "-" => "this node".to_owned(),
                 name => name.to_owned(),
             };
-            let lacks_id = stream
-                .nameless
-                .is_some_and(|(node, _)| self.builder.resolve(node) == node);
+            let lacks_id = stream.nameless.is_some_and(|(node, _)| self.builder.resolve(node) == node);
             if stream.nodes.is_empty() && !stream.waiting.is_empty() {
-                let node = self
-                    .leader_named_in(position)
-                    .unwrap_or_else(|| self.builder.node(&name));
+                let node = self.leader_named_in(position).unwrap_or_else(|| self.builder.node(&name));
                 self.claim_waiting(position, node);
             } else if stream.nodes.len() == 1 && (lacks_id || !is_alone) && !names.values().any(|taken| *taken == name)
             {
-                names.extend(
-                    stream
-                        .node
-                        .filter(|node| !names.contains_key(node))
-                        .map(|node| (node, name)),
-                );
+                names.extend(stream.node.filter(|node| !names.contains_key(node)).map(|node| (node, name)));
             }
         }
         for (node, name) in names {
@@ -269,11 +230,7 @@ impl Cluster {
             let is_mere_name = |it: &Node| {
                 self.builder.resolve(*it) == *it && self.streams.iter().all(|stream| !stream.nodes.contains(it))
             };
-            if let Some(alias) = self
-                .builder
-                .find(&name)
-                .filter(is_mere_name)
-                .filter(|_| name.parse::<u64>().is_err())
+            if let Some(alias) = self.builder.find(&name).filter(is_mere_name).filter(|_| name.parse::<u64>().is_err())
             {
                 self.builder.merge(alias, node);
             }
@@ -285,19 +242,13 @@ impl Cluster {
     /// Returns the leader that a stream without a name has named, right before a line that only a leader writes. That is its writer.
     fn leader_named_in(&self, stream: usize) -> Option<Node> {
         const BETWEEN_US_MAX: i64 = 2_000_000;
-        let events = self.streams[stream]
-            .waiting
-            .iter()
-            .filter_map(|position| self.builder.run.events.get(*position));
-        events
-            .clone()
-            .zip(events.skip(1))
-            .find_map(|(one, next)| match (&one.kind, &next.kind) {
-                (Kind::Names(leader, _), Kind::Role(Role::Leader)) if next.at_us - one.at_us <= BETWEEN_US_MAX => {
-                    Some(*leader)
-                }
-                _ => None,
-            })
+        let events = self.streams[stream].waiting.iter().filter_map(|position| self.builder.run.events.get(*position));
+        events.clone().zip(events.skip(1)).find_map(|(one, next)| match (&one.kind, &next.kind) {
+            (Kind::Names(leader, _), Kind::Role(Role::Leader)) if next.at_us - one.at_us <= BETWEEN_US_MAX => {
+                Some(*leader)
+            }
+            _ => None,
+        })
     }
 
     /// Returns a run for each cluster among the nodes, and how far its lines were moved.
@@ -312,21 +263,14 @@ impl Cluster {
             if groups.len() > 1 {
                 let is_inside = |node: Node| group.contains(&self.builder.resolve(node));
                 builder.run.events.retain(|event| event.node.is_some_and(is_inside));
-                builder.run.title = format!("{} cluster {number}", builder.run.title)
-                    .trim_start()
-                    .to_owned();
+                builder.run.title = format!("{} cluster {number}", builder.run.title).trim_start().to_owned();
             }
             let mut run = builder.finish()?;
             let speakers: BTreeSet<Node> = run.events.iter().filter_map(|event| event.node).collect();
             if speakers.len() < run.nodes.len() {
-                run.notices
-                    .push(Notice::MissingLogs(run.nodes.len() - speakers.len(), run.nodes.len()).text());
+                run.notices.push(Notice::MissingLogs(run.nodes.len() - speakers.len(), run.nodes.len()).text());
             }
-            let shifts = if speakers.len() > 1 {
-                clocks::align(&mut run, self.is_coarse)
-            } else {
-                Shifts::new()
-            };
+            let shifts = if speakers.len() > 1 { clocks::align(&mut run, self.is_coarse) } else { Shifts::new() };
             implied::complete(&mut run);
             runs.push((run, shifts));
         }
@@ -338,16 +282,12 @@ impl Cluster {
         let mut groups: Vec<BTreeSet<Node>> = Vec::new();
         for (node, member) in &self.rosters {
             let pair = [*node, *member].map(|node| self.builder.resolve(node));
-            let touched: Vec<_> = groups
-                .extract_if(.., |group| pair.iter().any(|node| group.contains(node)))
-                .collect();
+            let touched: Vec<_> = groups.extract_if(.., |group| pair.iter().any(|node| group.contains(node))).collect();
             groups.push(touched.into_iter().flatten().chain(pair).collect());
         }
         groups.sort();
         let all = (0..self.builder.run.nodes.len() as u32).map(|node| self.builder.resolve(Node(node)));
-        let unlisted: Vec<Node> = all
-            .filter(|node| !groups.iter().any(|group| group.contains(node)))
-            .collect();
+        let unlisted: Vec<Node> = all.filter(|node| !groups.iter().any(|group| group.contains(node))).collect();
         groups.resize_with(groups.len().max(1), BTreeSet::new);
         groups[0].extend(unlisted);
         groups

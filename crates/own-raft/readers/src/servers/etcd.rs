@@ -81,15 +81,9 @@ fn is_its(line: &str, phrase: usize) -> bool {
         "wal: sync duration",
     ];
     // Students print these words too.
-    let is_common = [
-        "] sent vote",
-        "] voted",
-        "] rejected vote",
-        " received vote",
-        " is starting",
-    ]
-    .iter()
-    .any(|it| line[phrase..].to_ascii_lowercase().starts_with(it));
+    let is_common = ["] sent vote", "] voted", "] rejected vote", " received vote", " is starting"]
+        .iter()
+        .any(|it| line[phrase..].to_ascii_lowercase().starts_with(it));
     let has_logger = !is_common && id_before(&line[..phrase]).is_some() && line[..phrase].contains("raft");
     has_long_id || has_logger || has_own_word.iter().any(|word| line.contains(word))
 }
@@ -106,18 +100,14 @@ fn id(text: &str) -> Option<&str> {
 
 /// Returns the id at the end of a text, or before its last opening bracket.
 fn id_before(text: &str) -> Option<&str> {
-    let in_brackets = text
-        .rsplit_once(" [")
-        .filter(|(_, rest)| rest.starts_with("term") || rest.starts_with("logterm"));
+    let in_brackets =
+        text.rsplit_once(" [").filter(|(_, rest)| rest.starts_with("term") || rest.starts_with("logterm"));
     let text = in_brackets.map_or(text, |(before, _)| before);
     id(text.rsplit(|letter: char| !letter.is_ascii_alphanumeric()).next()?)
 }
 
 fn position(text: &str) -> Option<Position> {
-    Some(Position {
-        term: number_after(text, "logterm: ")?,
-        index: number_after(text, "index: ")?,
-    })
+    Some(Position { term: number_after(text, "logterm: ")?, index: number_after(text, "index: ")? })
 }
 
 fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
@@ -154,17 +144,9 @@ pub(super) fn note_term(it: &Sentence<'_>, node: Node, term: u64, cluster: &mut 
 }
 
 fn read_start(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
-    let (term, last) = (
-        number_after(it.after, "term: ")?,
-        number_after(it.after, "lastindex: ")?,
-    );
+    let (term, last) = (number_after(it.after, "term: ")?, number_after(it.after, "lastindex: ")?);
     let node = cluster.speaker(id(it.after)?);
-    for peer in after(it.after, "peers: [")?
-        .split(']')
-        .next()?
-        .split(',')
-        .filter_map(id)
-    {
+    for peer in after(it.after, "peers: [")?.split(']').next()?.split(',').filter_map(id) {
         let peer = cluster.builder.node(peer);
         cluster.add_member(peer);
     }
@@ -191,10 +173,7 @@ pub(super) fn start(it: &Sentence<'_>, node: Node, term: u64, loss: Option<Kind>
 
 fn read_belief(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
     cluster.speaker(id(it.after)?);
-    if let Some(lost) = after(it.after, " lost leader ")
-        .filter(|rest| rest.contains(' '))
-        .and_then(id)
-    {
+    if let Some(lost) = after(it.after, " lost leader ").filter(|rest| rest.contains(' ')).and_then(id) {
         let lost = cluster.builder.node(lost);
         cluster.push(it, None, Trouble::NoLeader(Some(lost)).into());
         return Some(());
@@ -216,17 +195,9 @@ fn read_decision(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
     let is_pre_vote = it.after.starts_with("PreVote") || it.phrase.contains("PreVote");
     let kinds = match it.phrase {
         "] sent Msg" | "] sent vote" => {
-            let kind = if is_pre_vote {
-                MessageKind::RequestPreVote
-            } else {
-                MessageKind::RequestVote
-            };
+            let kind = if is_pre_vote { MessageKind::RequestPreVote } else { MessageKind::RequestVote };
             let term = (!is_pre_vote).then_some(at_term?);
-            vec![Kind::Send(Box::new(Message::new(
-                peer(after(it.after, " request to "))?,
-                kind,
-                term,
-            )))]
+            vec![Kind::Send(Box::new(Message::new(peer(after(it.after, " request to "))?, kind, term)))]
         }
         "] cast Msg" | "] rejected Msg" | "] ignored Msg" => {
             let candidate = peer(after(it.after, " for ").or_else(|| after(it.after, " from ")))?;
@@ -245,14 +216,7 @@ fn read_decision(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
             // Only a candidate writes this, so the lines begin within its election.
             if !is_granted && !cluster.elections.contains_key(&node) {
                 note_term(it, node, at_term?, cluster);
-                kinds.insert(
-                    0,
-                    Kind::Role(if is_pre_vote {
-                        Role::PreCandidate
-                    } else {
-                        Role::Candidate
-                    }),
-                );
+                kinds.insert(0, Kind::Role(if is_pre_vote { Role::PreCandidate } else { Role::Candidate }));
             }
             kinds
         }
@@ -271,13 +235,7 @@ fn read_decision(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
         "] starts to transfer leadership to " => vec![Kind::Cause(Cause::HandsOverTo(peer(Some(it.after))?))],
         " switched to configuration voters=(" => {
             // Only here are the ids decimal.
-            for voter in it
-                .after
-                .split(')')
-                .next()?
-                .split(' ')
-                .filter_map(|id| id.parse::<u64>().ok())
-            {
+            for voter in it.after.split(')').next()?.split(' ').filter_map(|id| id.parse::<u64>().ok()) {
                 let voter = cluster.builder.node(&format!("{voter:x}"));
                 cluster.add_member(voter);
             }
@@ -312,18 +270,9 @@ pub(super) fn answer_request(
     if answer == Some(true) && !is_pre_vote {
         // The line is written before the vote is flushed.
         let is_sent = false;
-        kinds.push(Kind::Vote(Box::new(Vote {
-            voter,
-            candidate,
-            term,
-            is_sent,
-            logs,
-        })));
+        kinds.push(Kind::Vote(Box::new(Vote { voter, candidate, term, is_sent, logs })));
     }
-    let reply = |is_ok| Message {
-        is_ok: Some(is_ok),
-        ..Message::new(candidate, answered, in_message)
-    };
+    let reply = |is_ok| Message { is_ok: Some(is_ok), ..Message::new(candidate, answered, in_message) };
     kinds.extend(answer.map(|is_ok| Kind::Send(Box::new(reply(is_ok)))));
     let objection = match answer {
         Some(true) => return kinds,
@@ -343,23 +292,10 @@ pub(super) fn receive_answer(
     is_pre_vote: bool,
     is_granted: bool,
 ) -> Vec<Kind> {
-    let kind = if is_pre_vote {
-        MessageKind::PreVote
-    } else {
-        MessageKind::Vote
-    };
-    let message = Message {
-        is_ok: Some(is_granted),
-        ..Message::new(voter, kind, (!is_pre_vote).then_some(term))
-    };
+    let kind = if is_pre_vote { MessageKind::PreVote } else { MessageKind::Vote };
+    let message = Message { is_ok: Some(is_granted), ..Message::new(voter, kind, (!is_pre_vote).then_some(term)) };
     let (is_sent, logs) = (voter != candidate, None);
-    let vote = Vote {
-        voter,
-        candidate,
-        term,
-        is_sent,
-        logs,
-    };
+    let vote = Vote { voter, candidate, term, is_sent, logs };
     let kinds = [
         is_sent.then(|| Kind::Receive(Box::new(message))),
         (is_granted && !is_pre_vote).then(|| Kind::Vote(Box::new(vote))),
@@ -371,10 +307,7 @@ pub(super) fn receive_answer(
 /// Returns the events of a node that learns of a higher term. `message` is the type without `Msg`.
 pub(super) fn higher_term(from: Node, term: u64, message: &str) -> Vec<Kind> {
     let proof = is_of_leader(message).then_some(Kind::Led(from, term));
-    [Kind::Cause(Cause::HigherTerm(from, term))]
-        .into_iter()
-        .chain(proof)
-        .collect()
+    [Kind::Cause(Cause::HigherTerm(from, term))].into_iter().chain(proof).collect()
 }
 
 fn is_of_leader(message: &str) -> bool {
@@ -405,13 +338,9 @@ fn read_server_line(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
         "has been permanently removed from the cluster" => Trouble::NoVoter,
         phrase if phrase.ends_with("no leader") => Trouble::NoLeader(None),
         _ => {
-            let in_field = ["remote-peer-id", "peer-id", "remote-member-id"]
-                .into_iter()
-                .find_map(|key| field(it.after, key));
-            let peer = in_field
-                .or_else(|| after(it.text, "peer "))
-                .and_then(id)
-                .filter(|id| id.len() > 8);
+            let in_field =
+                ["remote-peer-id", "peer-id", "remote-member-id"].into_iter().find_map(|key| field(it.after, key));
+            let peer = in_field.or_else(|| after(it.text, "peer ")).and_then(id).filter(|id| id.len() > 8);
             Trouble::Unreachable(peer.map(|peer| cluster.builder.node(peer)))
         }
     };
@@ -421,17 +350,7 @@ fn read_server_line(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
 
 /// Returns the time that a warning complains of. `rest` follows its phrase.
 fn time_in(rest: &str) -> Option<i64> {
-    let in_field = ["took", "exceeded-duration", "clock-drift"]
-        .into_iter()
-        .find_map(|key| field(rest, key));
-    let in_words = || {
-        ["timeout for ", "too high ["]
-            .into_iter()
-            .find_map(|words| after(rest, words))
-    };
-    duration_us(
-        in_field
-            .or_else(in_words)
-            .unwrap_or(rest.trim_start_matches([' ', '(', '['])),
-    )
+    let in_field = ["took", "exceeded-duration", "clock-drift"].into_iter().find_map(|key| field(rest, key));
+    let in_words = || ["timeout for ", "too high ["].into_iter().find_map(|words| after(rest, words));
+    duration_us(in_field.or_else(in_words).unwrap_or(rest.trim_start_matches([' ', '(', '['])))
 }

@@ -82,9 +82,7 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
         cluster.nameless_speaker(it.at_us);
     }
     let in_words = || number_after(it.after, " in term ");
-    let term = field(it.after, "term")
-        .and_then(|term| term.parse().ok())
-        .or_else(in_words);
+    let term = field(it.after, "term").and_then(|term| term.parse().ok()).or_else(in_words);
     let (term, kind) = match it.phrase {
         agent::SHUTDOWN
         | agent::SERVER_ENDS
@@ -102,9 +100,8 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
             cluster.elections.remove(&node);
             cluster.push(it, None, Kind::Role(Role::Follower));
             let in_words = in_quotes(it, "(Leader: ", cluster);
-            let leader = in_field(it, &["leader-address", "leader"], cluster)
-                .or(in_words)
-                .filter(|leader| *leader != node)?;
+            let leader =
+                in_field(it, &["leader-address", "leader"], cluster).or(in_words).filter(|leader| *leader != node)?;
             (None, Kind::Names(leader, None))
         }
         "entering candidate state" => {
@@ -126,14 +123,8 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
             let (node, won) = (speaker(it, cluster)?, cluster.stream().won.take());
             let is_recent =
                 |since_us: i64| cluster.builder.run.clock == Clock::Order || it.at_us - since_us < ELECTION_US_MAX;
-            let election = cluster
-                .elections
-                .remove(&node)
-                .filter(|(_, since_us)| is_recent(*since_us));
-            (
-                election.map(|(term, _)| term).or(won.and_then(|(term, ..)| term)),
-                Kind::Role(Role::Leader),
-            )
+            let election = cluster.elections.remove(&node).filter(|(_, since_us)| is_recent(*since_us));
+            (election.map(|(term, _)| term).or(won.and_then(|(term, ..)| term)), Kind::Role(Role::Leader))
         }
         "pre-voting for self" | "voting for self" => {
             let (own, node) = (address(field(it.after, "id")?, cluster), cluster.stream().node?);
@@ -148,21 +139,9 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
                 .node
                 .filter(|node| cluster.elections.get(node).is_some_and(|(own, _)| *own == term))?;
             let (is_sent, logs) = (true, None);
-            let vote = Vote {
-                voter,
-                candidate,
-                term,
-                is_sent,
-                logs,
-            };
+            let vote = Vote { voter, candidate, term, is_sent, logs };
             // The line does not name the candidate. If several nodes write this stream in turns, it cannot be known.
-            (
-                Some(term),
-                cluster
-                    .stream()
-                    .is_of_one_node()
-                    .then_some(Kind::Vote(Box::new(vote)))?,
-            )
+            (Some(term), cluster.stream().is_of_one_node().then_some(Kind::Vote(Box::new(vote)))?)
         }
         "failed to contact quorum" => {
             cluster.push_as_leader(it, None);
@@ -170,10 +149,7 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
         }
         "starting leadership transfer" => {
             cluster.push_as_leader(it, None);
-            (
-                None,
-                Kind::Cause(Cause::HandsOverTo(in_field(it, &["address"], cluster)?)),
-            )
+            (None, Kind::Cause(Cause::HandsOverTo(in_field(it, &["address"], cluster)?)))
         }
         "updating configuration" | ", starting replication" => {
             cluster.push_as_leader(it, None);
@@ -190,10 +166,7 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
         }
         "installSnapshot rejected to" | "installSnapshot to {Voter" => {
             cluster.push_as_leader(it, None);
-            (
-                None,
-                Kind::Warning(cluster.builder.text(shortened(&it.text[it.before.len()..]))),
-            )
+            (None, Kind::Warning(cluster.builder.text(shortened(&it.text[it.before.len()..]))))
         }
         "clearing log suffix" => {
             let from = field(it.after, "from").or_else(|| after(it.after, "from ").map(word))?;
@@ -215,9 +188,7 @@ fn read_warning(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<Kind> {
                 return Some(Trouble::NoVoter.into());
             }
             let in_words = in_quotes(it, " from ", cluster);
-            Trouble::NoLeader(Some(
-                in_field(it, &["last-leader-addr", "last-leader"], cluster).or(in_words)?,
-            ))
+            Trouble::NoLeader(Some(in_field(it, &["last-leader-addr", "last-leader"], cluster).or(in_words)?))
         }
         "election timeout reached" => Trouble::NoLeader(None),
         "not part of stable configuration" | "no known peers, aborting election" => Trouble::NoVoter,
@@ -244,10 +215,7 @@ fn read_rejection(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<Kind> {
         let in_words = after(it.after, words).and_then(|rest| rest.split_whitespace().next());
         in_field(it, keys, cluster).or_else(|| Some(address(in_words.filter(|name| !name.contains('='))?, cluster)))
     };
-    let (candidate, leader) = (
-        node(&["from", "candidate"], " from ")?,
-        node(&["leader"], " a leader: "),
-    );
+    let (candidate, leader) = (node(&["from", "candidate"], " from ")?, node(&["leader"], " a leader: "));
     let objection = match it.after {
         why if why.contains("we have a leader") => Objection::HasLeader,
         why if why.contains("node is not") => Objection::NoMember,
@@ -255,11 +223,7 @@ fn read_rejection(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<Kind> {
         _ => Objection::Unknown,
     };
     // No node rejects itself, so the lines of several are mixed here. The next line about a role names its writer again.
-    if cluster
-        .stream()
-        .node
-        .is_some_and(|own| cluster.builder.resolve(own) == cluster.builder.resolve(candidate))
-    {
+    if cluster.stream().node.is_some_and(|own| cluster.builder.resolve(own) == cluster.builder.resolve(candidate)) {
         cluster.speaker("an unnamed node");
     }
     cluster.push(it, None, Trouble::Rejects(candidate, objection).into());
@@ -280,12 +244,6 @@ fn read_start(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
         cluster.push(it, None, Kind::Wipe);
     }
     // A new cluster has its first configuration at index 1, and so has an old one that has never changed it.
-    cluster.push(
-        it,
-        None,
-        Kind::Start {
-            may_be_empty: index <= 1,
-        },
-    );
+    cluster.push(it, None, Kind::Start { may_be_empty: index <= 1 });
     Some(())
 }

@@ -37,11 +37,7 @@ fn settle_leaders(run: &mut Run) {
     let mut known: BTreeMap<Node, (Option<u64>, Option<u64>)> = BTreeMap::new();
     run.events.retain_mut(|event| {
         let Some(node) = event.node else { return true };
-        let is_news = |term| {
-            known
-                .get(&node)
-                .is_none_or(|(highest, led)| *highest <= term && *led < term)
-        };
+        let is_news = |term| known.get(&node).is_none_or(|(highest, led)| *highest <= term && *led < term);
         match event.kind {
             Kind::Role(Role::Leader) if event.is_inferred && !is_news(event.term) => return false,
             Kind::Names(leader, term) if leader == node && is_news(term) => {
@@ -73,11 +69,7 @@ fn add_last_step_downs(run: &mut Run) {
         }
     }
     for cause in BTreeSet::from_iter(leaders.into_values().flatten()).into_iter().rev() {
-        let step_down = Event {
-            kind: Kind::Role(Role::Follower),
-            is_inferred: true,
-            ..run.events[cause]
-        };
+        let step_down = Event { kind: Kind::Role(Role::Follower), is_inferred: true, ..run.events[cause] };
         run.events.insert(cause + 1, step_down);
     }
 }
@@ -103,17 +95,9 @@ fn add_stops(run: &mut Run) {
         return;
     }
     let with_stop = |(position, event): (usize, Event)| {
-        let stop = lasts.contains(&position).then_some(Event {
-            kind: Kind::Stop,
-            term: None,
-            is_inferred: true,
-            ..event
-        });
+        let stop =
+            lasts.contains(&position).then_some(Event { kind: Kind::Stop, term: None, is_inferred: true, ..event });
         [event].into_iter().chain(stop)
     };
-    run.events = std::mem::take(&mut run.events)
-        .into_iter()
-        .enumerate()
-        .flat_map(with_stop)
-        .collect();
+    run.events = std::mem::take(&mut run.events).into_iter().enumerate().flat_map(with_stop).collect();
 }

@@ -59,10 +59,8 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
         if text.starts_with("Election") && !cluster.elections.contains_key(&own) {
             cluster.push(it, None, Kind::Role(Role::Candidate));
         }
-        for voter in text
-            .split("VoterState(")
-            .filter(|it| it.contains("state=UNRECORDED"))
-            .filter_map(|it| number(it, "id"))
+        for voter in
+            text.split("VoterState(").filter(|it| it.contains("state=UNRECORDED")).filter_map(|it| number(it, "id"))
         {
             let voter = node(voter, cluster);
             cluster.push(it, None, Trouble::NoAnswer(voter).into());
@@ -73,17 +71,11 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
     } else if text.contains("INCONSISTENT_CLUSTER_ID") {
         Trouble::OtherCluster.into()
     } else {
-        let starts = [
-            "Connection to node ",
-            "Disconnecting from node ",
-            "Error connecting to node ",
-        ];
+        let starts = ["Connection to node ", "Disconnecting from node ", "Error connecting to node "];
         let rest = starts.into_iter().find_map(|start| text.strip_prefix(start))?;
         let peer = word(after(rest, "(id: ").unwrap_or(rest)).parse().ok();
         // A server from the list for the first contact has a negative id, and its host in brackets.
-        let host = after(rest, " (")
-            .and_then(|it| it.split_once('/'))
-            .map(|(host, _)| host);
+        let host = after(rest, " (").and_then(|it| it.split_once('/')).map(|(host, _)| host);
         let peer = peer.map(|peer| node(peer, cluster));
         Trouble::Unreachable(peer.or_else(|| Some(cluster.builder.node(host.filter(|it| !it.is_empty())?)))).into()
     };
@@ -99,13 +91,7 @@ fn read_transition(it: &Sentence<'_>, own: Node, states: &str, cluster: &mut Clu
     let term = epoch_of(new)?;
     note_term(it, own, term, cluster);
     if old.starts_with("null") {
-        cluster.push(
-            it,
-            Some(term),
-            Kind::Start {
-                may_be_empty: term == 0,
-            },
-        );
+        cluster.push(it, Some(term), Kind::Start { may_be_empty: term == 0 });
     } else if old.starts_with("Leader") {
         cluster.push_as_leader(it, epoch_of(old));
     }
@@ -130,13 +116,7 @@ fn read_transition(it: &Sentence<'_>, own: Node, states: &str, cluster: &mut Clu
     }
     let candidate = node(number(new, "votedId").or_else(|| number(new, "votedKey"))?, cluster);
     // The vote is on the disk, but the lines may lack a start with an empty one.
-    let vote = Vote {
-        voter: own,
-        candidate,
-        term,
-        is_sent: false,
-        logs: None,
-    };
+    let vote = Vote { voter: own, candidate, term, is_sent: false, logs: None };
     cluster.push(it, Some(term), Kind::Vote(Box::new(vote)));
     Some(())
 }

@@ -40,10 +40,7 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
             return Some(());
         }
         "leader" => {
-            let election = cluster
-                .elections
-                .get(&node)
-                .filter(|(_, at_us)| it.at_us - at_us < ELECTION_US_MAX);
+            let election = cluster.elections.get(&node).filter(|(_, at_us)| it.at_us - at_us < ELECTION_US_MAX);
             (election.map(|(term, _)| *term), Role::Leader)
         }
         "follower" => (None, Role::Follower),

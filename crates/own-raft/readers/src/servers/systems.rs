@@ -9,15 +9,7 @@ use crate::go_test::is_of_course;
 
 /// The systems that only patterns read, with words that only they write. A guess would misread them, or merge their groups.
 const DECLINED: [(&str, &[&str]); 4] = [
-    (
-        "RabbitMQ",
-        &[
-            "' in vhost '",
-            "RabbitMQ metadata store",
-            "rabbit_stream_coordinator",
-            " machine version: ",
-        ],
-    ),
+    ("RabbitMQ", &["' in vhost '", "RabbitMQ metadata store", "rabbit_stream_coordinator", " machine version: "]),
     (
         "NuRaft",
         &[
@@ -51,24 +43,8 @@ const DECLINED: [(&str, &[&str]); 4] = [
 
 /// What only the loggers of a system write.
 const LOGGERS: [(&str, &[&str]); 3] = [
-    (
-        etcd::READER.name,
-        &[
-            r#""caller":"etcdserver/"#,
-            r#""local-member-id":""#,
-            " | etcdserver: ",
-            " | rafthttp: ",
-        ],
-    ),
-    (
-        hashicorp::READER.name,
-        &[
-            " agent.server.raft: ",
-            " nomad.raft: ",
-            " storage.raft: ",
-            "[ERR] raft: Failed to ",
-        ],
-    ),
+    (etcd::READER.name, &[r#""caller":"etcdserver/"#, r#""local-member-id":""#, " | etcdserver: ", " | rafthttp: "]),
+    (hashicorp::READER.name, &[" agent.server.raft: ", " nomad.raft: ", " storage.raft: ", "[ERR] raft: Failed to "]),
     (kraft::READER.name, &["(org.apache.kafka.raft."]),
 ];
 
@@ -87,10 +63,7 @@ static PHRASES: LazyLock<(AhoCorasick, Vec<(usize, &str)>)> = LazyLock::new(|| {
     let phrases =
         Vec::from_iter(readers.flat_map(|(system, reader)| reader.phrases.iter().map(move |it| (system, *it))));
     let mut builder = AhoCorasick::builder();
-    builder
-        .kind(Some(AhoCorasickKind::DFA))
-        .match_kind(MatchKind::LeftmostLongest)
-        .ascii_case_insensitive(true);
+    builder.kind(Some(AhoCorasickKind::DFA)).match_kind(MatchKind::LeftmostLongest).ascii_case_insensitive(true);
     let searcher = builder.build(phrases.iter().map(|(_, phrase)| phrase));
     (searcher.expect("the phrases are short"), phrases)
 });
@@ -105,34 +78,24 @@ pub(super) fn find(line: &str) -> Option<Found> {
         false if system == port && phrase != tikv::SHUTDOWN => return None,
         false => system,
     };
-    Some(Found {
-        system,
-        phrase,
-        at: found.start(),
-    })
+    Some(Found { system, phrase, at: found.start() })
 }
 
 /// Reports whether a file is the log of a system that is read. A student's debug line can also say `1 became leader at term 2`.
 pub(crate) fn recognises(text: &str) -> bool {
     !is_of_course(text)
-        && (text
-            .lines()
-            .any(|line| find(line).is_some_and(|it| (READERS[it.system].is_its)(line, it.at)))
+        && (text.lines().any(|line| find(line).is_some_and(|it| (READERS[it.system].is_its)(line, it.at)))
             || writer_of(text).is_some())
 }
 
 /// Returns the name of the system whose logger has written a text, whatever the text is about.
 pub(super) fn writer_of(text: &str) -> Option<&'static str> {
-    let (name, _) = LOGGERS
-        .iter()
-        .find(|(_, marks)| marks.iter().any(|mark| text.contains(mark)))?;
+    let (name, _) = LOGGERS.iter().find(|(_, marks)| marks.iter().any(|mark| text.contains(mark)))?;
     Some(name)
 }
 
 /// Returns the name of the system that has written a file, if only patterns read it.
 pub(crate) fn declined(text: &str) -> Option<&'static str> {
-    let (name, _) = DECLINED
-        .iter()
-        .find(|(_, words)| words.iter().any(|word| text.contains(word)))?;
+    let (name, _) = DECLINED.iter().find(|(_, words)| words.iter().any(|word| text.contains(word)))?;
     (!is_of_course(text)).then_some(name)
 }

@@ -49,9 +49,7 @@ fn number(line: &str, key: &str) -> Option<u64> {
 
 fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
     let node = cluster.speaker(field(it.after, "raft_id").or_else(|| field(it.after, "peer_id"))?);
-    let message = field(it.after, "msg type")
-        .or_else(|| field(it.after, "type"))
-        .unwrap_or_default();
+    let message = field(it.after, "msg type").or_else(|| field(it.after, "type")).unwrap_or_default();
     let is_pre_vote = message.contains("PreVote");
     let at_term = number_after(it.text, "at term ").or_else(|| number(it.after, "term"));
     let mut peer = |id: &str| id.parse::<u64>().ok().map(|_| cluster.builder.node(id));
@@ -70,31 +68,15 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
         }
         "became leader at term" => vec![Kind::Role(Role::Leader)],
         "broadcasting vote request" => {
-            let kind = if is_pre_vote {
-                MessageKind::RequestPreVote
-            } else {
-                MessageKind::RequestVote
-            };
-            let voters = after(after(it.after, "to")?, "[")?
-                .split(']')
-                .next()?
-                .split(", ")
-                .filter_map(peer);
+            let kind = if is_pre_vote { MessageKind::RequestPreVote } else { MessageKind::RequestVote };
+            let voters = after(after(it.after, "to")?, "[")?.split(']').next()?.split(", ").filter_map(peer);
             let request = |voter| Kind::Send(Box::new(Message::new(voter, kind, at_term.filter(|_| !is_pre_vote))));
             voters.map(request).collect()
         }
         "sent request to" => {
             let is_pre_vote = it.after.contains("PreVote");
-            let kind = if is_pre_vote {
-                MessageKind::RequestPreVote
-            } else {
-                MessageKind::RequestVote
-            };
-            vec![Kind::Send(Box::new(Message::new(
-                peer(word(it.after))?,
-                kind,
-                at_term.filter(|_| !is_pre_vote),
-            )))]
+            let kind = if is_pre_vote { MessageKind::RequestPreVote } else { MessageKind::RequestVote };
+            vec![Kind::Send(Box::new(Message::new(peer(word(it.after))?, kind, at_term.filter(|_| !is_pre_vote))))]
         }
         // Without its type, a vote cannot be told from a pre-vote.
         phrase @ ("cast vote for" | "rejected vote from" | "ignored vote from") if message.contains("Vote") => {
@@ -103,9 +85,7 @@ fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
                 let (term, index) = (number_after(text, "term: ")?, number_after(text, "index: ")?);
                 Some(Position { term, index })
             };
-            let logs = position(it.before)
-                .zip(position(it.after.split(']').next()?))
-                .map(Into::into);
+            let logs = position(it.before).zip(position(it.after.split(']').next()?)).map(Into::into);
             let answer = (phrase != "ignored vote from").then_some(phrase == "cast vote for");
             answer_request(node, peer(word(it.after))?, at_term?, is_pre_vote, answer, logs)
         }

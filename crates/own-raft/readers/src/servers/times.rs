@@ -51,9 +51,7 @@ pub(super) struct Times<'a> {
 fn message_in(text: &str) -> Option<usize> {
     let phrase = systems::find(text).map(|found| found.at);
     let within_docker = || text.find(r#"level\":\""#);
-    phrase
-        .or_else(|| complaints::level_position(text))
-        .or_else(within_docker)
+    phrase.or_else(|| complaints::level_position(text)).or_else(within_docker)
 }
 
 fn written_in(text: &str) -> Option<Written> {
@@ -109,11 +107,7 @@ impl<'a> Times<'a> {
         let prefixes = Vec::from_iter(timed.iter().filter_map(|(text, own)| times.prefix_of(text, *own)));
         // A few lines with two times have one of them in their message.
         if 4 * prefixes.len() >= timed.len() {
-            let oldest = if times.is_newest_first {
-                prefixes.last()
-            } else {
-                prefixes.first()
-            };
+            let oldest = if times.is_newest_first { prefixes.last() } else { prefixes.first() };
             times.prefix = oldest.copied();
         }
         times
@@ -162,10 +156,7 @@ impl<'a> Times<'a> {
             let older = older.and_then(|text| Some(self.on_own_clock(number, text, written_in(text)?)));
             let second = time.at_us..time.at_us + 1_000_000;
             let earlier = older.into_iter().chain(self.latest).map(|earlier| earlier.at_us);
-            time.at_us = earlier
-                .filter(|at_us| second.contains(at_us))
-                .max()
-                .unwrap_or(time.at_us);
+            time.at_us = earlier.filter(|at_us| second.contains(at_us)).max().unwrap_or(time.at_us);
         }
         self.latest = Some(time);
         self.latest
@@ -197,8 +188,7 @@ impl<'a> Times<'a> {
 
     /// Returns the prefix, if this time is from it and not from the program.
     fn prefix_that_wrote(&self, text: &str, written: Written) -> Option<Prefix> {
-        self.prefix
-            .filter(|prefix| prefix.form == written.form && timestamp::around(text, written).is_none())
+        self.prefix.filter(|prefix| prefix.form == written.form && timestamp::around(text, written).is_none())
     }
 
     /// Returns the zone of a line that names none. The lines of a file are from one machine, whose zone changes with summer time.

@@ -35,9 +35,7 @@ fn with_each_line(text: &str, change: Change) -> String {
 /// Returns the samples, each as the files that are read together.
 fn samples() -> Vec<Vec<Named>> {
     let folders = ["course", "etcd-3.4-plain", "etcd-json", "hashicorp", "tikv"];
-    let single = ["excerpts", "guess"]
-        .into_iter()
-        .flat_map(|folder| texts(&sample(folder)));
+    let single = ["excerpts", "guess"].into_iter().flat_map(|folder| texts(&sample(folder)));
     let together = folders.into_iter().map(|folder| texts(&sample(folder)));
     together.chain(single.map(|file| vec![file])).collect()
 }
@@ -78,9 +76,7 @@ fn the_layout_of_a_chat_changes_no_leader_and_no_verdict() {
         ("fenced", |text| format!("```\n{text}\n```\n")),
         ("quoted", |text| with_each_line(text, |line| format!("> {line}"))),
         ("indented", |text| with_each_line(text, |line| format!("    {line}"))),
-        ("trailing spaces", |text| {
-            with_each_line(text, |line| format!("{line}\u{a0} "))
-        }),
+        ("trailing spaces", |text| with_each_line(text, |line| format!("{line}\u{a0} "))),
         ("empty lines", |text| text.replace('\n', "\n\n")),
         ("collapsed spaces", |text| text.replace("  ", " ")),
         ("expanded tabs", |text| text.replace('\t', "    ")),

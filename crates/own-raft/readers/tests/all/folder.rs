@@ -37,9 +37,7 @@ const HISTORIES: [(&str, [usize; 3], Verdict); 5] = [
 ];
 
 fn folder() -> PathBuf {
-    std::env::var_os("FTQUEUE_FOREIGN")
-        .expect("run `cargo xtask foreign DIR`")
-        .into()
+    std::env::var_os("FTQUEUE_FOREIGN").expect("run `cargo xtask foreign DIR`").into()
 }
 
 /// Returns a run of the folder, if it has it.
@@ -47,10 +45,7 @@ fn run(path: &str, patterns: Option<&str>) -> Option<Run> {
     let whole = folder().join(path);
     println!("{path}{}", if whole.exists() { "" } else { " is not in the folder" });
     let files = Some(whole).filter(|path| path.exists()).map(|path| texts(&path))?;
-    Some(patterns.map_or_else(
-        || run_of(&files),
-        |_| try_read(&files, patterns).unwrap().runs.remove(0),
-    ))
+    Some(patterns.map_or_else(|| run_of(&files), |_| try_read(&files, patterns).unwrap().runs.remove(0)))
 }
 
 #[test]
@@ -72,16 +67,12 @@ fn each_file_can_be_read_alone() {
             .patterns
             .filter(|_| file.0.ends_with("12-chinese-two-leaders.log"))
             .and_then(|it| it.doubt(&alone, &runs));
-        let runs = doubt.and_then(|it| it.offers.into_iter().next()).map_or(runs, |offer| {
-            try_read(&[(&file.0, alone.all[0].text())], Some(&offer.patterns))
-                .unwrap()
-                .runs
-        });
+        let runs = doubt
+            .and_then(|it| it.offers.into_iter().next())
+            .map_or(runs, |offer| try_read(&[(&file.0, alone.all[0].text())], Some(&offer.patterns)).unwrap().runs);
         assert!(!runs.is_empty(), "no line of {} is recognised", file.0);
         let broken: Vec<_> = runs.iter().flat_map(|run| with(run, Verdict::Broken)).collect();
-        let is_of_correct_run = LEADERS
-            .iter()
-            .any(|(path, _)| Path::new(&file.0).starts_with(folder().join(path)));
+        let is_of_correct_run = LEADERS.iter().any(|(path, _)| Path::new(&file.0).starts_with(folder().join(path)));
         assert!(broken.is_empty() || !is_of_correct_run, "{}: {broken:?}", file.0);
         println!("{}: {}, broken: {broken:?}", file.0, runs[0].format);
     }
@@ -99,12 +90,7 @@ fn correct_runs_have_their_leaders_and_no_violation() {
     }
     if let Some(run) = run("etcd-server/partition-3.1", None) {
         let reigns = observed::reigns(&run);
-        assert!(
-            reigns[1]
-                .reason
-                .starts_with("n1 stepped down, because n2 had the higher term 6."),
-            "{reigns:?}"
-        );
+        assert!(reigns[1].reason.starts_with("n1 stepped down, because n2 had the higher term 6."), "{reigns:?}");
         let named = observed::named_leaders(&run, &reigns);
         assert!(named.iter().any(|it| (run.name(it.node), it.term) == ("n2", Some(6))));
     }
@@ -112,18 +98,10 @@ fn correct_runs_have_their_leaders_and_no_violation() {
         let reigns = observed::reigns(&run);
         assert!(reigns[1].reason.contains("no longer heard a majority"));
         assert!(run.clock.text(reigns[1].from_us).starts_with("05-28 22:07:16"));
-        assert_eq!(
-            Cursor::default().at(&run, i64::MAX)[2].term,
-            None,
-            "node3 has only proposed its term"
-        );
+        assert_eq!(Cursor::default().at(&run, i64::MAX)[2].term, None, "node3 has only proposed its term");
     }
     if let Some(run) = run("etcd-trace", None) {
-        let commits: Vec<_> = Cursor::default()
-            .at(&run, i64::MAX)
-            .iter()
-            .map(|node| node.commit)
-            .collect();
+        let commits: Vec<_> = Cursor::default().at(&run, i64::MAX).iter().map(|node| node.commit).collect();
         assert_eq!(commits, [12, 44, 44, 44, 44].map(Some));
         assert!(with(&run, Verdict::Held).contains(&Guarantee::Monotonic));
     }
@@ -139,11 +117,7 @@ fn histories_have_their_verdicts() {
     for (path, counts, verdict) in HISTORIES {
         let Some(run) = run(path, None) else { continue };
         let count = |outcome| run.calls.iter().filter(|call| call.outcome == outcome).count();
-        assert_eq!(
-            [Outcome::Ok, Outcome::Fail, Outcome::Unknown].map(count),
-            counts,
-            "{path}"
-        );
+        assert_eq!([Outcome::Ok, Outcome::Fail, Outcome::Unknown].map(count), counts, "{path}");
         let judgement = judgement(&run, Guarantee::Linearizable);
         assert_eq!(judgement.verdict, verdict, "{path}");
         match path {
@@ -168,30 +142,14 @@ fn patterns_show_the_violations_in_debug_lines() {
         assert_eq!(with(&run, Verdict::Broken), [Guarantee::ElectionSafety]);
         // A guess blames no node.
         let node = patterns.map_or("", |_| "S0");
-        assert_eq!(
-            proof(&run, Guarantee::ElectionSafety),
-            (node.to_owned(), vec![31, 23, 148])
-        );
-        assert_eq!(
-            run.clock
-                .text(judgement(&run, Guarantee::ElectionSafety).finding.unwrap().at_us),
-            "0.342 s"
-        );
+        assert_eq!(proof(&run, Guarantee::ElectionSafety), (node.to_owned(), vec![31, 23, 148]));
+        assert_eq!(run.clock.text(judgement(&run, Guarantee::ElectionSafety).finding.unwrap().at_us), "0.342 s");
     }
     if let Some(run) = run("dslogs/apply-error.log", patterns) {
         assert_eq!(leaders(&run), "1 S2, 2 S1, 3 S0");
-        assert_eq!(
-            with(&run, Verdict::Broken),
-            [Guarantee::LeaderAppendOnly, Guarantee::StateMachineSafety]
-        );
-        assert_eq!(
-            proof(&run, Guarantee::LeaderAppendOnly),
-            ("S0".to_owned(), vec![377, 351])
-        );
-        assert_eq!(
-            proof(&run, Guarantee::StateMachineSafety),
-            ("S1".to_owned(), vec![384, 360, 390])
-        );
+        assert_eq!(with(&run, Verdict::Broken), [Guarantee::LeaderAppendOnly, Guarantee::StateMachineSafety]);
+        assert_eq!(proof(&run, Guarantee::LeaderAppendOnly), ("S0".to_owned(), vec![377, 351]));
+        assert_eq!(proof(&run, Guarantee::StateMachineSafety), ("S1".to_owned(), vec![384, 360, 390]));
     }
 }
 
@@ -205,22 +163,14 @@ fn each_outage_has_the_leaders_of_its_truth_and_ends_without_one() {
         let run = run_of(&texts(Path::new(logs)));
         let mut expected = Vec::from_iter(truth.lines().filter_map(|line| Some(line.split_once(" LEADER ")?.1)));
         expected.dedup();
-        let found = observed::reigns(&run)
-            .into_iter()
-            .map(|it| format!("{} term {}", run.name(it.node), it.term.unwrap()));
+        let found =
+            observed::reigns(&run).into_iter().map(|it| format!("{} term {}", run.name(it.node), it.term.unwrap()));
         // Some of these files tell the truth in prose.
-        assert!(
-            expected.is_empty() || found.eq(expected.iter().copied()),
-            "{path}: {}",
-            leaders(&run)
-        );
+        assert!(expected.is_empty() || found.eq(expected.iter().copied()), "{path}: {}", leaders(&run));
         assert_sound(&run);
         let told = crate::outages::told(&run);
         assert!(told.starts_with("In these lines, nobody has led"), "{told}");
-        assert!(
-            expected.is_empty() || told.contains("no longer heard a majority"),
-            "{told}"
-        );
+        assert!(expected.is_empty() || told.contains("no longer heard a majority"), "{told}");
         assert_eq!(run.nodes.len(), 3, "{path}");
     }
 }

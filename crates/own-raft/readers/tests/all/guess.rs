@@ -36,26 +36,15 @@ fn after_choices(text: &str, choices: usize) -> String {
 
 #[test]
 fn the_words_and_signs_before_nodes_and_terms_are_learned() {
-    for (node, term) in [
-        ("peer#", "term:"),
-        ("Knoten <", "currentTerm = ["),
-        ("节点", "当前任期："),
-        ("", "T:"),
-        ("peer#", "term为"),
-    ] {
-        let run = sure(
-            &case("all-nodes-become-one")
-                .replace("peer#", node)
-                .replace("term:", term),
-        );
+    for (node, term) in
+        [("peer#", "term:"), ("Knoten <", "currentTerm = ["), ("节点", "当前任期："), ("", "T:"), ("peer#", "term为")]
+    {
+        let run = sure(&case("all-nodes-become-one").replace("peer#", node).replace("term:", term));
         assert_eq!(leaders(&run), "1 0, 2 1, 2 2");
         assert!(judgement(&run, Guarantee::ElectionSafety).finding.is_some());
     }
     assert_eq!(leaders(&sure(&case("id-colon-refused"))), "1 1, 2 2");
-    assert_eq!(
-        leaders(&sure("2 became leader, term 1\n0 became leader, term 2\n")),
-        "1 2, 2 0"
-    );
+    assert_eq!(leaders(&sure("2 became leader, term 1\n0 became leader, term 2\n")), "1 2, 2 0");
     let arrows = "000100 S1 <- S0 vote, term 4\n000200 S1 became leader\n000300 S0 <- S1 append, term 4\n";
     assert_eq!(leaders(&sure(arrows)), "0 S1");
 }
@@ -107,10 +96,7 @@ fn a_chosen_line_gives_its_node_and_its_term() {
 
 #[test]
 fn the_doubt_stays_while_other_lines_look_like_leaders() {
-    assert_eq!(
-        after_choices(&case("other-words-for-leader"), 5),
-        "1 S0, 2 S1, 3 S2, 4 S0, 5 S1"
-    );
+    assert_eq!(after_choices(&case("other-words-for-leader"), 5), "1 S0, 2 S1, 3 S2, 4 S0, 5 S1");
     let mixed = "S0 T1 became leader\nS1 T2 became leader\nS1 T1 became leader\n";
     assert!(read(mixed, None).1.unwrap().sentence.contains("several runs"));
 }
@@ -162,10 +148,7 @@ fn a_red_test_has_its_message_first_and_a_green_one_has_no_failure() {
     };
     let red = sure(&case("red-test-exit-0").replace("--- FAIL", "005100 Test (3B): round 2\n--- FAIL"));
     assert_eq!(leaders(&red), "1 S0");
-    assert_eq!(
-        failure(&red).unwrap(),
-        "config.go:600: one(100) failed to reach agreement"
-    );
+    assert_eq!(failure(&red).unwrap(), "config.go:600: one(100) failed to reach agreement");
     let green = "=== RUN TestOne\nS0 T1 became leader\n    my_test.go:7: so far so good\n--- PASS: TestOne\n";
     assert_eq!(failure(&sure(green)), None);
 }
@@ -181,10 +164,7 @@ fn lines_may_begin_with_their_node_in_several_ways() {
         "10:00:04 0 hears of term 3",
     ];
     let told = crate::outages::told(&sure(&(lines.join("\n") + "\n")));
-    assert!(
-        told.starts_with("1 leads term 1") && told.contains("later lines reach term 3"),
-        "{told}"
-    );
+    assert!(told.starts_with("1 leads term 1") && told.contains("later lines reach term 3"), "{told}");
     assert!(!told.contains("has not won"), "{told}");
 }
 
@@ -212,28 +192,20 @@ fn a_message_that_is_wrapped_in_its_column_is_read_whole() {
         (1, "S1 Achieved Majority"),
         (1, "for T2"),
     ];
-    let run = sure(
-        &lines
-            .map(|(node, text)| format!("{}{text:22}\n", " ".repeat(22 * node)))
-            .concat(),
-    );
+    let run = sure(&lines.map(|(node, text)| format!("{}{text:22}\n", " ".repeat(22 * node))).concat());
     assert_eq!((&*leaders(&run), run.events.last().unwrap().line.number), ("2 S1", 7));
 }
 
 #[test]
 fn a_term_from_an_earlier_line_is_not_told_as_the_leaders_own() {
-    let told = crate::outages::told(&sure(
-        "S0 became follower T1\nS1 starts election T1\nS1 became leader\n",
-    ));
+    let told = crate::outages::told(&sure("S0 became follower T1\nS1 starts election T1\nS1 became leader\n"));
     assert!(told.contains("1 is the leader") && !told.contains("term"), "{told}");
 }
 
 #[test]
 fn a_peer_is_not_offered_as_the_term() {
-    let (_, doubt) = read(
-        "S1 is the chief, got a reply from S2\nS1 is the chief, got a reply from S4\nS2 waits\n",
-        None,
-    );
+    let (_, doubt) =
+        read("S1 is the chief, got a reply from S2\nS1 is the chief, got a reply from S4\nS2 waits\n", None);
     assert!(doubt.unwrap().offers.iter().all(|it| !it.rule.contains("{term}")));
 }
 

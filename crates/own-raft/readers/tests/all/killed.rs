@@ -30,20 +30,14 @@ fn etcd(node: usize, step: Step) -> Vec<String> {
         Step::Leads(term) => vec![own(&format!("became leader at term {term}"))],
         Step::Follows(leader, term) => vec![
             own(&format!("became follower at term {term}")),
-            format!(
-                "I | raft: raft.node: {} elected leader {} at term {term}",
-                id(node),
-                id(leader)
-            ),
+            format!("I | raft: raft.node: {} elected leader {} at term {term}", id(node), id(leader)),
         ],
-        Step::Misses(peer) => vec![format!(
-            "W | rafthttp: health check for peer {} could not connect: connection refused",
-            id(peer)
-        )],
-        Step::Resigns => vec![
-            own("stepped down to follower since quorum is not active"),
-            own("became follower at term 2"),
-        ],
+        Step::Misses(peer) => {
+            vec![format!("W | rafthttp: health check for peer {} could not connect: connection refused", id(peer))]
+        }
+        Step::Resigns => {
+            vec![own("stepped down to follower since quorum is not active"), own("became follower at term 2")]
+        }
     }
 }
 
@@ -77,20 +71,17 @@ fn kafka(node: usize, step: Step) -> Vec<String> {
     );
     match step {
         Step::Stands(term) => vec![becomes(&format!("CandidateState(epoch={term}, voters=[])"))],
-        Step::AsksInVain => vec![
-            becomes(&format!("{prospective} from {follower}")),
-            becomes(&format!("{follower} from {prospective}")),
-        ],
+        Step::AsksInVain => {
+            vec![becomes(&format!("{prospective} from {follower}")), becomes(&format!("{follower} from {prospective}"))]
+        }
         Step::Leads(term) => vec![becomes(&format!("Leader(epoch={term}, voters=[])"))],
-        Step::Follows(leader, term) => vec![becomes(&format!(
-            "FollowerState(epoch={term}, leader={leader}, voters=[])"
-        ))],
+        Step::Follows(leader, term) => {
+            vec![becomes(&format!("FollowerState(epoch={term}, leader={leader}, voters=[])"))]
+        }
         Step::Misses(peer) => vec![format!(
             "WARN [RaftManager id={node}] Connection to node {peer} (k/10.0.0.{peer}:9093) could not be established."
         )],
-        Step::Resigns => vec![becomes(
-            "ResignedState(epoch=2, voters=[]) from Leader(epoch=2, voters=[])",
-        )],
+        Step::Resigns => vec![becomes("ResignedState(epoch=2, voters=[]) from Leader(epoch=2, voters=[])")],
     }
 }
 
@@ -115,9 +106,7 @@ fn outage(write: Writer, nodes: usize, killed: &BTreeSet<usize>) -> (Vec<Named>,
             });
         }
         let lines = steps.into_iter().flat_map(|(second, step)| {
-            write(node, step)
-                .into_iter()
-                .map(move |line| format!("2031-03-04 10:00:{second:02}.000100 {line}\n"))
+            write(node, step).into_iter().map(move |line| format!("2031-03-04 10:00:{second:02}.000100 {line}\n"))
         });
         (format!("n{node}.log"), lines.collect())
     };
@@ -136,9 +125,7 @@ fn number_in(name: &str) -> usize {
 
 #[test]
 fn no_subset_of_the_files_contradicts_what_happened_and_all_of_them_tell_it() {
-    let clusters = [etcd as Writer, consul, kafka]
-        .into_iter()
-        .flat_map(|write| [(write, 3), (write, 5)]);
+    let clusters = [etcd as Writer, consul, kafka].into_iter().flat_map(|write| [(write, 3), (write, 5)]);
     // If all are killed, no line tells of it.
     let outages = clusters
         .flat_map(|(write, nodes)| (0..(1 << nodes) - 1).map(move |killed| (write, nodes, subset(killed, nodes))));
@@ -149,30 +136,18 @@ fn no_subset_of_the_files_contradicts_what_happened_and_all_of_them_tell_it() {
             let read = subset(bits, nodes);
             let files = Vec::from_iter(read.iter().map(|node| logs[node - 1].clone()));
             let run = try_read(&files, None).unwrap().runs.remove(0);
-            let (told, case) = (
-                told(&run),
-                format!("{}: {killed:?} of {nodes} are killed, {read:?} are read", run.format),
-            );
+            let (told, case) =
+                (told(&run), format!("{}: {killed:?} of {nodes} are killed, {read:?} are read", run.format));
             let headline = told.lines().next().unwrap();
             assert_sound(&run);
 
             let reigns = observed::reigns(&run);
-            proven.push(
-                reigns
-                    .iter()
-                    .map(|it| (number_in(run.name(it.node)), it.term))
-                    .collect(),
-            );
-            let truth = BTreeSet::from([
-                (1, Some(2)),
-                (leader.unwrap_or(1), Some(if leader > Some(1) { 3 } else { 2 })),
-            ]);
+            proven.push(reigns.iter().map(|it| (number_in(run.name(it.node)), it.term)).collect());
+            let truth =
+                BTreeSet::from([(1, Some(2)), (leader.unwrap_or(1), Some(if leader > Some(1) { 3 } else { 2 }))]);
             assert!(proven[bits as usize].is_subset(&truth), "{case}: {}", leaders(&run));
             for fewer in read.iter().map(|node| bits & !(1 << (node - 1))) {
-                assert!(
-                    proven[fewer as usize].is_subset(&proven[bits as usize]),
-                    "{case}: a file removes a leader"
-                );
+                assert!(proven[fewer as usize].is_subset(&proven[bits as usize]), "{case}: a file removes a leader");
             }
 
             // The files of killed nodes end before anything has happened.
@@ -186,15 +161,9 @@ fn no_subset_of_the_files_contradicts_what_happened_and_all_of_them_tell_it() {
                 said.is_none_or(|said| Some(said) == if is_witnessed { leader } else { Some(1) }),
                 "{case}:\n{told}"
             );
-            assert!(
-                !headline.contains("nobody") || leader.is_none() && is_witnessed,
-                "{case}:\n{told}"
-            );
+            assert!(!headline.contains("nobody") || leader.is_none() && is_witnessed, "{case}:\n{told}");
             if read.len() == nodes {
-                assert!(
-                    said == leader && headline.contains("nobody") == leader.is_none(),
-                    "{case}:\n{told}"
-                );
+                assert!(said == leader && headline.contains("nobody") == leader.is_none(), "{case}:\n{told}");
                 assert_eq!(proven[bits as usize], truth, "{case}");
             }
         }

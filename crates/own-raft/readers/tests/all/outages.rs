@@ -16,10 +16,7 @@ pub(crate) fn told(run: &Run) -> String {
 #[track_caller]
 fn assert_tells(run: &Run, parts: &[&str]) {
     let told = told(run);
-    assert!(
-        told.starts_with(parts[0]) && parts.iter().all(|part| told.contains(part)),
-        "{parts:?}:\n{told}"
-    );
+    assert!(told.starts_with(parts[0]) && parts.iter().all(|part| told.contains(part)), "{parts:?}:\n{told}");
     assert_sound(run);
 }
 
@@ -28,10 +25,7 @@ fn excerpt(name: &str) -> String {
 }
 
 const ANSWERS: [(&str, &[&str]); 11] = [
-    (
-        "etcd-snapshot-restore",
-        &["bbbb2222bbbb2222 leads term 2", "A new history began at 11:00:00"],
-    ),
+    ("etcd-snapshot-restore", &["bbbb2222bbbb2222 leads term 2", "A new history began at 11:00:00"]),
     ("hashicorp-json", &["own leads term 7"]),
     (
         "ends-without-leader",
@@ -54,21 +48,9 @@ const ANSWERS: [(&str, &[&str]); 11] = [
         ],
     ),
     ("names-itself", &["bbbb2222bbbb2222 leads term 9"]),
-    (
-        "leader-before-the-excerpt",
-        &[
-            "bbbb2222bbbb2222 leads term 9",
-            "aaaa1111aaaa1111 handed the leadership over",
-        ],
-    ),
-    (
-        "only-warnings",
-        &["The disk of host-a was slow. 2 times, with up to 4.2 s"],
-    ),
-    (
-        "nomad-transfer",
-        &["s2 leads term 4", "s1 handed the leadership over to s2."],
-    ),
+    ("leader-before-the-excerpt", &["bbbb2222bbbb2222 leads term 9", "aaaa1111aaaa1111 handed the leadership over"]),
+    ("only-warnings", &["The disk of host-a was slow. 2 times, with up to 4.2 s"]),
+    ("nomad-transfer", &["s2 leads term 4", "s1 handed the leadership over to s2."]),
     (
         "kraft-lost-elections",
         &[
@@ -81,11 +63,7 @@ const ANSWERS: [(&str, &[&str]); 11] = [
     ("kraft-epoch", &["1 leads term 13"]),
     (
         "consul-rejections",
-        &[
-            "c3 names c2 as the leader.",
-            "c1 was rejected by c2, as no member",
-            "No line proves that c2 leads",
-        ],
+        &["c3 names c2 as the leader.", "c1 was rejected by c2, as no member", "No line proves that c2 leads"],
     ),
 ];
 
@@ -126,18 +104,9 @@ fn a_node_that_is_restored_late_begins_no_further_history() {
 #[test]
 fn one_candidate_deposes_no_leader_but_all_others_do() {
     let a = etcd("a", &["1 A became leader at term 2"]);
-    let b = etcd(
-        "b",
-        &[
-            "30 B became pre-candidate at term 2",
-            "31 B became pre-candidate at term 2",
-        ],
-    );
+    let b = etcd("b", &["30 B became pre-candidate at term 2", "31 B became pre-candidate at term 2"]);
     let run = |c| run_of(&[a.clone(), b.clone(), etcd("c", &[c])]);
-    assert_tells(
-        &run("1 C became follower at term 2"),
-        &["a leads term 2", "b asked for pre-votes 2 times"],
-    );
+    assert_tells(&run("1 C became follower at term 2"), &["a leads term 2", "b asked for pre-votes 2 times"]);
     assert_tells(
         &run("32 C became pre-candidate at term 2"),
         &["In these lines, nobody has led for 2.0 s", "a fell silent"],
@@ -146,20 +115,8 @@ fn one_candidate_deposes_no_leader_but_all_others_do() {
 
 #[test]
 fn a_leader_that_was_shut_down_is_down_at_the_end() {
-    let run = run_of(&[etcd(
-        "a",
-        &[
-            "1 A became leader at term 2",
-            "9 received terminated signal, shutting down...",
-        ],
-    )]);
-    assert_tells(
-        &run,
-        &[
-            "These lines do not show who leads after 12:00:09",
-            "was shut down as the leader",
-        ],
-    );
+    let run = run_of(&[etcd("a", &["1 A became leader at term 2", "9 received terminated signal, shutting down..."])]);
+    assert_tells(&run, &["These lines do not show who leads after 12:00:09", "was shut down as the leader"]);
     assert!(Cursor::default().at(&run, i64::MAX)[0].is_down);
 }
 
@@ -178,10 +135,7 @@ fn a_follower_of_kraft_names_its_leader_until_it_loses_it() {
         format!("[2031-03-04 10:00:0{second},000] INFO [RaftManager nodeId=1] Completed transition to {states}\n")
     };
     let follower = "FollowerState(fetchTimeoutMs=2000, epoch=4, leaderId=3, voters=[1, 2, 3])";
-    let first = line(
-        1,
-        &format!("{follower} from Leader(localId=1, epoch=3, epochStartOffset=9)"),
-    );
+    let first = line(1, &format!("{follower} from Leader(localId=1, epoch=3, epochStartOffset=9)"));
     let run = run_of(&[("k.log", &first)]);
     assert_tells(&run, &["1 names 3 as the leader of term 4."]);
     assert_eq!(leaders(&run), "3 1");
@@ -198,9 +152,7 @@ fn the_groups_of_nats_are_separate_runs() {
         let head = format!("[7] 2031/03/04 10:00:00.000001 [DBG] RAFT [{names}]");
         format!("{head} Sending out voteRequest {{term:1 lastTerm:0}}\n{head} Switching to leader\n")
     };
-    let runs = try_read(&[("all.log", wins("aa - _meta_") + &wins("bb - S-R3F-x"))], None)
-        .unwrap()
-        .runs;
+    let runs = try_read(&[("all.log", wins("aa - _meta_") + &wins("bb - S-R3F-x"))], None).unwrap().runs;
     assert_eq!(
         Vec::from_iter(runs.iter().map(|run| format!("{}: {}", run.title, leaders(run)))),
         ["S-R3F-x: 1 bb", "_meta_: 1 aa"]
@@ -211,59 +163,33 @@ fn the_groups_of_nats_are_separate_runs() {
 fn other_systems_are_declined_by_name_and_patterns_still_read_them() {
     for (name, text) in [
         ("RabbitMQ", &*excerpt("rabbitmq")),
-        (
-            "NuRaft",
-            "10:00:00.1 <Information> RaftInstance: Server is elected as leader for term 2\n",
-        ),
-        (
-            "SOFAJRaft",
-            "10:00:00,100 INFO Node <red/10.9.0.1:7848> become leader of group, term=2, conf=\n",
-        ),
-        (
-            "NATS",
-            "[7] 2031/03/04 10:00:00.1 [INF] Self is new JetStream cluster metadata leader\n",
-        ),
+        ("NuRaft", "10:00:00.1 <Information> RaftInstance: Server is elected as leader for term 2\n"),
+        ("SOFAJRaft", "10:00:00,100 INFO Node <red/10.9.0.1:7848> become leader of group, term=2, conf=\n"),
+        ("NATS", "[7] 2031/03/04 10:00:00.1 [INF] Self is new JetStream cluster metadata leader\n"),
     ] {
         let reading = try_read(&[("own.log", text)], None).unwrap();
-        assert!(
-            reading.runs.is_empty() && reading.declined.unwrap().contains(name),
-            "{name}"
-        );
+        assert!(reading.runs.is_empty() && reading.declined.unwrap().contains(name), "{name}");
     }
     let patterns = "leader: queue 'red' in vhost '/': candidate -> leader in term: {term}\n";
-    let runs = try_read(&[("own.log", excerpt("rabbitmq"))], Some(patterns))
-        .unwrap()
-        .runs;
+    let runs = try_read(&[("own.log", excerpt("rabbitmq"))], Some(patterns)).unwrap().runs;
     assert_eq!(leaders(&runs[0]), "9 own");
 }
 
 #[test]
 fn the_writer_of_a_nameless_line_is_concluded_from_what_it_says() {
     let log = |lines: &[&str]| {
-        String::from_iter(
-            lines
-                .iter()
-                .map(|line| format!("2031/03/04 10:00:00 [WARN] raft: {line}\n")),
-        )
+        String::from_iter(lines.iter().map(|line| format!("2031/03/04 10:00:00 [WARN] raft: {line}\n")))
     };
     let rejects = "Rejecting vote request from b:1 since we have a leader: a:1";
-    let (stands, follows) = (
-        "Node at b:1 [Candidate] entering Candidate state",
-        "Node at a:1 [Follower] entering Follower state",
-    );
+    let (stands, follows) =
+        ("Node at b:1 [Candidate] entering Candidate state", "Node at a:1 [Follower] entering Follower state");
     let slow = "Failed to contact b:1 in 2.5s";
     for (text, parts) in [
-        (
-            &log(&["Added peer b:1, starting replication"])[..],
-            &["own is the leader"][..],
-        ),
+        (&log(&["Added peer b:1, starting replication"])[..], &["own is the leader"][..]),
         (&log(&[stands, "Election won. Tally: 2"]), &["b:1 is the leader"]),
         (&log(&[&format!("{follows} (Leader: \"c:1\")")]), &["a:1 names c:1"]),
         (&log(&["consul: cluster leadership acquired"]), &["own is the leader"]),
-        (
-            &log(&[slow, "nomad: shutting down server"]),
-            &["These lines do not", "was shut down"],
-        ),
+        (&log(&[slow, "nomad: shutting down server"]), &["These lines do not", "was shut down"]),
         (
             &format!("host-1 {}", log(&["peer b:1 has newer term, stopping replication"])),
             &["These lines do not", "host-1 stepped down"],
@@ -278,13 +204,7 @@ fn the_writer_of_a_nameless_line_is_concluded_from_what_it_says() {
             &log(&["peer b:1 has newer term, stopping replication", follows]),
             &["These lines do not", "a follower had a higher term"],
         ),
-        (
-            &log(&[slow, follows])[1..],
-            &[
-                "These lines do not show who leads after 10:00:00",
-                "b:1 was unreachable",
-            ],
-        ),
+        (&log(&[slow, follows])[1..], &["These lines do not show who leads after 10:00:00", "b:1 was unreachable"]),
     ] {
         assert_tells(&run_of(&[("own.log", text)]), parts);
     }
@@ -293,25 +213,14 @@ fn the_writer_of_a_nameless_line_is_concluded_from_what_it_says() {
 #[test]
 fn a_single_candidate_among_content_nodes_proves_no_outage() {
     let a = etcd("a", &["1 A is starting a new election at term 2"]);
-    let others = [
-        etcd("b", &["0 B became follower at term 2"]),
-        etcd("c", &["0 C became follower at term 2"]),
-    ];
-    assert_tells(
-        &run_of(&[&[a][..], &others].concat()),
-        &["These lines do not show who leads"],
-    );
+    let others = [etcd("b", &["0 B became follower at term 2"]), etcd("c", &["0 C became follower at term 2"])];
+    assert_tells(&run_of(&[&[a][..], &others].concat()), &["These lines do not show who leads"]);
 }
 
 #[test]
 fn an_unknown_line_about_an_election_is_named_unless_a_role_follows() {
     let (known, unknown) = ("1 A became leader at term 2", "1 A gives up the leadership");
-    let is_named = |lines| {
-        run_of(&[etcd("a", lines)])
-            .notices
-            .iter()
-            .any(|it| it.contains("gives up the leadership"))
-    };
+    let is_named = |lines| run_of(&[etcd("a", lines)]).notices.iter().any(|it| it.contains("gives up the leadership"));
     let (last, first) = ([known, unknown], [unknown, known]);
     assert!(is_named(&last) && !is_named(&first));
 }
@@ -335,10 +244,7 @@ fn the_regions_of_an_early_tikv_are_separate_runs() {
     let line = |region| {
         format!("2031/03/04 10:00:00.1 raft.rs:1: [INFO] [region {region}] 1{region} became leader at term 7\n")
     };
-    assert_eq!(
-        try_read(&[("own.log", line(2) + &line(3))], None).unwrap().runs.len(),
-        2
-    );
+    assert_eq!(try_read(&[("own.log", line(2) + &line(3))], None).unwrap().runs.len(), 2);
 }
 
 #[test]
@@ -348,10 +254,7 @@ fn early_and_bare_wordings_name_their_peers() {
             "10:00:00 aaaa1111aaaa1111 received vote rejection from bbbb2222bbbb2222 at term 4",
             "got no vote from bbbb2222bbbb2222",
         ),
-        (
-            "Mar  4 10:00:00 one consul[7]: raft: Failed to contact quorum of nodes, stepping down",
-            "one stepped down",
-        ),
+        ("Mar  4 10:00:00 one consul[7]: raft: Failed to contact quorum of nodes, stepping down", "one stepped down"),
         (
             "10:00:00 [RaftManager id=1] Connection to node -2 (two/10.9.0.2:9093) could not be established.",
             "two was unreachable",
@@ -359,10 +262,7 @@ fn early_and_bare_wordings_name_their_peers() {
     ] {
         assert_tells(&run_of(&[("own.log", format!("{line}\n"))]), &["", part]);
     }
-    let student = run_of(&[(
-        "own.log",
-        "raft 1 received vote from 2 at term 4\nraft 2 became follower, term 4\n",
-    )]);
+    let student = run_of(&[("own.log", "raft 1 received vote from 2 at term 4\nraft 2 became follower, term 4\n")]);
     assert_eq!(student.format, "log");
 }
 
@@ -380,10 +280,7 @@ fn lines_that_begin_within_an_election_or_a_shutdown_tell_it() {
     };
     assert_tells(&kraft(&["Election has timed out"]), &["", "1 started one election"]);
     let resigns = "Completed transition to ResignedState(epoch=4, voters=[]) from Leader(epoch=4, voters=[])";
-    assert_tells(
-        &kraft(&["Beginning graceful shutdown", resigns]),
-        &["", "1 was shut down as the leader"],
-    );
+    assert_tells(&kraft(&["Beginning graceful shutdown", resigns]), &["", "1 was shut down as the leader"]);
 }
 
 #[test]
@@ -404,12 +301,7 @@ fn tries(node: &str, second: f64, term: u64) -> [Vec<String>; 3] {
     let begins = at(0.0, format!("is starting a new election at term {term}"));
     let asks = at(1.0, format!("became pre-candidate at term {term}"));
     let stands = |ms| at(ms, format!("became candidate at term {}", term + 1));
-    let sends = |kind: &str| {
-        at(
-            2.0,
-            format!("[logterm: 2, index: 9] sent {kind} request to C at term {term}"),
-        )
-    };
+    let sends = |kind: &str| at(2.0, format!("[logterm: 2, index: 9] sent {kind} request to C at term {term}"));
     [
         vec![begins.clone(), asks.clone(), sends("MsgPreVote")],
         vec![begins.clone(), stands(1.0)],
@@ -439,16 +331,8 @@ fn the_tries_of_one_node_show_an_outage_only_if_it_has_lost_a_leader_and_keeps_a
             let told = told(&run_of(&[etcd_of("a", &lines)]));
             let is_outage = number >= 2 && count > 1;
             assert_eq!(told.contains("nobody"), is_outage, "{lines:#?}\n{told}");
-            assert_eq!(
-                told.starts_with("These lines do not show who leads"),
-                !is_outage,
-                "{told}"
-            );
-            assert_eq!(
-                told.contains("has missed a leader for"),
-                !is_outage && count > 1,
-                "{told}"
-            );
+            assert_eq!(told.starts_with("These lines do not show who leads"), !is_outage, "{told}");
+            assert_eq!(told.contains("has missed a leader for"), !is_outage && count > 1, "{told}");
         }
     }
 }
@@ -461,10 +345,7 @@ fn an_outage_does_not_begin_with_the_tries_of_a_node_that_was_cut_off_long_befor
         };
         let mut files = vec![etcd_of("a", &asks("A", 5)), etcd_of("b", &asks("B", 50))];
         files.extend((!past.is_empty()).then(|| etcd("c", past)));
-        assert_tells(
-            &run_of(&files),
-            &["In these lines, nobody has led for 4.0 s, since 12:00:50"],
-        );
+        assert_tells(&run_of(&files), &["In these lines, nobody has led for 4.0 s, since 12:00:50"]);
     }
 }
 

@@ -8,20 +8,11 @@ use crate::{assert_sound, judgement, leaders, proof, run_of, sample, texts, try_
 #[test]
 fn a_file_of_patterns_shows_who_broke_which_rule() {
     let runs = try_read(&texts(&sample("course")), None).unwrap().runs;
-    assert_eq!(
-        (&*runs[0].title, &*runs[1].title),
-        ("Test (3A): first election", "Test (3B): a leader comes back")
-    );
+    assert_eq!((&*runs[0].title, &*runs[1].title), ("Test (3A): first election", "Test (3B): a leader comes back"));
     assert_sound(&runs[0]);
     assert_eq!(leaders(&runs[1]), "1 S2, 2 S1");
-    assert_eq!(
-        proof(&runs[1], Guarantee::LeaderAppendOnly),
-        ("S1".to_owned(), vec![17, 16])
-    );
-    assert_eq!(
-        proof(&runs[1], Guarantee::StateMachineSafety),
-        ("S1".to_owned(), vec![19, 12])
-    );
+    assert_eq!(proof(&runs[1], Guarantee::LeaderAppendOnly), ("S1".to_owned(), vec![17, 16]));
+    assert_eq!(proof(&runs[1], Guarantee::StateMachineSafety), ("S1".to_owned(), vec![19, 12]));
     let failure = runs[1].events.last().unwrap();
     assert!(matches!(failure.kind, Kind::Failure(..)) && runs[1].clock.text(failure.at_us) == "3.900 s");
 }
@@ -37,20 +28,11 @@ fn a_leader_that_reports_its_new_role_late_has_dropped_nothing() {
 #[test]
 fn the_usual_wordings_are_guessed() {
     let runs = try_read(&texts(&sample("course/two-tests.log")), None).unwrap().runs;
-    assert_eq!(
-        (leaders(&runs[1]), runs[1].evidence.is_guessed),
-        ("1 S2, 2 S1".to_owned(), true)
-    );
+    assert_eq!((leaders(&runs[1]), runs[1].evidence.is_guessed), ("1 S2, 2 S1".to_owned(), true));
     let states = |name: &str, role: &str| {
         format!("1798268456.5 {name} role=follower term=0\n1798268457.5 {name} role={role} term=4\n")
     };
-    assert_eq!(
-        leaders(&run_of(&[
-            ("n1.log", states("n1", "follower")),
-            ("n2.log", states("n2", "leader"))
-        ])),
-        "4 n2"
-    );
+    assert_eq!(leaders(&run_of(&[("n1.log", states("n1", "follower")), ("n2.log", states("n2", "leader"))])), "4 n2");
     let mixed = "2025/01/02 03:04:05.1 [Server 1] starting election, term 2\n2025/01/02 03:04:05.2 [Server 2] term 2: ok\n\
                  2025/01/02 03:04:05.3 [Server 1] Switching to leader\n";
     assert_eq!(leaders(&run_of(&[("out.txt", mixed)])), "0 1");
@@ -61,11 +43,7 @@ fn a_guess_proves_nothing_until_a_person_or_the_tester_confirms_it() {
     let text = "000100 LEAD S0 became leader at term 2\n000200 LEAD S1 became leader at term 2\n";
     let reading = try_read(&[("out.log", text)], None).unwrap();
     assert_eq!(with(&reading.runs[0], Verdict::Broken), []);
-    assert!(
-        judgement(&reading.runs[0], Guarantee::ElectionSafety)
-            .text
-            .contains("S0 and S1 are both leaders")
-    );
+    assert!(judgement(&reading.runs[0], Guarantee::ElectionSafety).text.contains("S0 and S1 are both leaders"));
     let confirmed = try_read(&[("out.log", text)], Some(&reading.patterns.unwrap().confirmed())).unwrap();
     assert_eq!(proof(&confirmed.runs[0], Guarantee::ElectionSafety).1, [2, 1]);
     let run = run_of(&[("out.log", format!("{text}    config.go:9: term 2 has 2 (>1) leaders\n"))]);
@@ -78,23 +56,12 @@ fn marked_parts_become_patterns() {
     let reading = try_read(&[("out.log", text)], None).unwrap();
     assert!(reading.runs.is_empty());
     let (mut patterns, line) = (reading.patterns.unwrap(), text.lines().next().unwrap());
-    for (name, marked) in [
-        ("time", "17"),
-        ("node", "ada"),
-        ("term", "3"),
-        ("leader", "crowned after 2"),
-    ] {
-        let (name, before, marked) = (
-            name.to_owned(),
-            line.split(marked).next().unwrap().to_owned(),
-            marked.to_owned(),
-        );
+    for (name, marked) in [("time", "17"), ("node", "ada"), ("term", "3"), ("leader", "crowned after 2")] {
+        let (name, before, marked) =
+            (name.to_owned(), line.split(marked).next().unwrap().to_owned(), marked.to_owned());
         patterns = Patterns::parse(&patterns.with_mark(&Mark { name, before, marked }).unwrap()).unwrap();
     }
-    let run = try_read(&[("out.log", text)], Some(patterns.text()))
-        .unwrap()
-        .runs
-        .remove(0);
+    let run = try_read(&[("out.log", text)], Some(patterns.text())).unwrap().runs.remove(0);
     assert_eq!(
         (leaders(&run), run.span()),
         ("3 ada, 4 bob".to_owned(), (17_000_000, 25_000_000)),
@@ -104,20 +71,8 @@ fn marked_parts_become_patterns() {
     let mut files = Files::default();
     files.add("out.log", text.into()).unwrap();
     let samples = patterns.samples(&files);
-    let named: Vec<_> = samples[0]
-        .spans
-        .iter()
-        .filter_map(|span| Some((span.name.as_deref()?, &*span.text)))
-        .collect();
-    assert_eq!(
-        named,
-        [
-            ("time", "17"),
-            ("node", "ada"),
-            ("term", "3"),
-            ("leader", "crowned after 2")
-        ]
-    );
+    let named: Vec<_> = samples[0].spans.iter().filter_map(|span| Some((span.name.as_deref()?, &*span.text))).collect();
+    assert_eq!(named, [("time", "17"), ("node", "ada"), ("term", "3"), ("leader", "crowned after 2")]);
     assert!(samples[2].names.is_empty());
 }
 
@@ -140,9 +95,7 @@ fn a_wrong_pattern_is_named_with_its_line() {
 fn each_turn_of_a_loop_of_tests_is_a_run() {
     let turn = |node| format!("10:00:0{node}.1 S{node} T1 became leader\nPASS\nok  \t6.5840/raft\t3.0s\n");
     let patterns = "node: S{node}\nterm: T{term}\nleader: became leader\n";
-    let runs = try_read(&[("loop.log", turn(0) + &turn(1))], Some(patterns))
-        .unwrap()
-        .runs;
+    let runs = try_read(&[("loop.log", turn(0) + &turn(1))], Some(patterns)).unwrap().runs;
     assert_eq!(Vec::from_iter(runs.iter().map(leaders)), ["1 S0", "1 S1"]);
 }
 
@@ -160,16 +113,9 @@ fn the_guess_knows_negations_votes_and_the_logs_of_go() {
     ];
     let run = run_of(&[("mine.log", lines.join("\n") + "\n")]);
     assert_eq!(leaders(&run), "2 S0");
-    for guarantee in [
-        Guarantee::OneVoteATerm,
-        Guarantee::LeaderAppendOnly,
-        Guarantee::StateMachineSafety,
-    ] {
+    for guarantee in [Guarantee::OneVoteATerm, Guarantee::LeaderAppendOnly, Guarantee::StateMachineSafety] {
         let judgement = judgement(&run, guarantee);
-        assert!(
-            judgement.verdict == Verdict::Unknown && judgement.finding.is_some(),
-            "{judgement:?}"
-        );
+        assert!(judgement.verdict == Verdict::Unknown && judgement.finding.is_some(), "{judgement:?}");
     }
 }
 
@@ -240,10 +186,7 @@ fn a_red_test_is_the_same_behind_a_ci_and_as_json_of_go() {
     ];
     for wrap in wrappers {
         let run = run_of(&[("out.log", lines.map(wrap).concat())]);
-        assert_eq!(
-            (proof(&run, Guarantee::ElectionSafety).1, run.span()),
-            (vec![2, 1, 3], (10_000, 20_000))
-        );
+        assert_eq!((proof(&run, Guarantee::ElectionSafety).1, run.span()), (vec![2, 1, 3], (10_000, 20_000)));
     }
 }
 
@@ -258,10 +201,7 @@ fn nodes_whose_clocks_differ_do_not_make_a_log_look_reversed() {
             time - 200
         )
     };
-    let (text, patterns) = (
-        String::from_iter((4..12).map(turn)),
-        texts(&sample("course/two-tests.patterns")),
-    );
+    let (text, patterns) = (String::from_iter((4..12).map(turn)), texts(&sample("course/two-tests.patterns")));
     let runs = try_read(&[("out.log", text)], Some(&patterns[0].1)).unwrap().runs;
     assert_eq!(judgement(&runs[0], Guarantee::LeaderAppendOnly).verdict, Verdict::Held);
 }
@@ -269,8 +209,6 @@ fn nodes_whose_clocks_differ_do_not_make_a_log_look_reversed() {
 #[test]
 fn a_second_list_in_a_line_is_no_part_of_the_log() {
     let patterns = "node: S{node}\nlog: log = [{log}]\nentry: {term}:{command}\n";
-    let runs = try_read(&[("own.log", "S1 log = [1:a 2:b], sent = [2:b]\n")], Some(patterns))
-        .unwrap()
-        .runs;
+    let runs = try_read(&[("own.log", "S1 log = [1:a 2:b], sent = [2:b]\n")], Some(patterns)).unwrap().runs;
     assert_eq!(observed::Cursor::default().at(&runs[0], i64::MAX)[0].last, Some(2));
 }

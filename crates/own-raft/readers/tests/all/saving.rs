@@ -17,12 +17,7 @@ fn each_way_of_saving_gives_the_same_run() {
         |text| text.replace('\n', "\r\r\n").into(),
         |text| text.replace('\n', "\r").into(),
         |text| format!("\u{feff}{text}").into(),
-        |text| {
-            format!("\u{feff}{}", text.replace('\n', "\r\n"))
-                .encode_utf16()
-                .flat_map(u16::to_le_bytes)
-                .collect()
-        },
+        |text| format!("\u{feff}{}", text.replace('\n', "\r\n")).encode_utf16().flat_map(u16::to_le_bytes).collect(),
         |text| text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
         |text| text.replace(" became ", " \x1b[1;31mbecame\x1b[0m ").into(),
         |text| [&[0; 5_000][..], text.as_bytes(), b"\xff\xfe no text"].concat(),
@@ -33,32 +28,19 @@ fn each_way_of_saving_gives_the_same_run() {
         let files = texts(&sample(folder));
         let expected = try_read(&files, None).unwrap().runs;
         for (number, way) in ways.iter().enumerate() {
-            let saved = files.iter().map(|(name, text)| {
-                (
-                    name,
-                    if name.ends_with(".log") {
-                        way(text)
-                    } else {
-                        text.clone().into()
-                    },
-                )
-            });
+            let saved = files
+                .iter()
+                .map(|(name, text)| (name, if name.ends_with(".log") { way(text) } else { text.clone().into() }));
             let runs = try_read(&saved.collect::<Vec<_>>(), None).unwrap().runs;
-            assert_eq!(
-                runs.last().unwrap().events,
-                expected.last().unwrap().events,
-                "{folder}, way {number}"
-            );
+            assert_eq!(runs.last().unwrap().events, expected.last().unwrap().events, "{folder}, way {number}");
         }
     }
 }
 
 #[test]
 fn what_cannot_be_read_is_named_and_the_rest_is_read() {
-    let mut files: Vec<_> = texts(&sample("etcd-json"))
-        .into_iter()
-        .map(|(name, text)| (name, text.into_bytes()))
-        .collect();
+    let mut files: Vec<_> =
+        texts(&sample("etcd-json")).into_iter().map(|(name, text)| (name, text.into_bytes())).collect();
     let cut = gzip(&"a line of another program\n".repeat(999));
     files.extend([
         ("copy.log".to_owned(), files[0].1.clone()),
@@ -68,12 +50,9 @@ fn what_cannot_be_read_is_named_and_the_rest_is_read() {
     ]);
     assert_eq!(leaders(&run_of(&files)), "2 n3, 3 n2");
     let notices = try_read(&files, None).unwrap().notices.join("\n");
-    for said in [
-        "“copy.log” is the same",
-        "“logs.zip” is an archive",
-        "“member.db” is not a text",
-        "“cut.gz” is cut off",
-    ] {
+    for said in
+        ["“copy.log” is the same", "“logs.zip” is an archive", "“member.db” is not a text", "“cut.gz” is cut off"]
+    {
         assert!(notices.contains(said), "{said} is not in {notices}");
     }
 }
@@ -82,14 +61,7 @@ fn what_cannot_be_read_is_named_and_the_rest_is_read() {
 fn other_texts_are_not_taken_for_logs() {
     let prose = "The leader of term 3 became leader at once.\nA follower is now the candidate.\n";
     let web = "127.0.0.1 - - [05/May/2025:10:00:00 +0000] \"GET / HTTP/1.1\" 200 512\n";
-    for text in [
-        "",
-        "\n\n",
-        "hello",
-        prose,
-        web,
-        "{\"version\":\"1.0\",\"name\":\"x\"}\n",
-    ] {
+    for text in ["", "\n\n", "hello", prose, web, "{\"version\":\"1.0\",\"name\":\"x\"}\n"] {
         assert!(try_read(&[("file", text)], None).unwrap().runs.is_empty(), "{text}");
     }
 }
@@ -100,47 +72,18 @@ fn a_bundle_has_the_files_and_their_patterns() {
     files.add("a.log", b"one\ntwo".to_vec()).unwrap();
     let (bundle, mut again) = (files.bundle(Some("leader: one")), Files::default());
     again.add("link", bundle.clone()).unwrap();
-    assert_eq!(
-        (again.all[0].line(2), again.patterns.as_deref()),
-        (Some("two"), Some("leader: one"))
-    );
-    assert_eq!(
-        again.add("link", bundle[..bundle.len() - 6].to_vec()),
-        Err(Problem::Damaged("link".to_owned()))
-    );
-    assert_eq!(
-        again.add("link", b"FTQL\x02".to_vec()),
-        Err(Problem::Version("link".to_owned(), 2))
-    );
+    assert_eq!((again.all[0].line(2), again.patterns.as_deref()), (Some("two"), Some("leader: one")));
+    assert_eq!(again.add("link", bundle[..bundle.len() - 6].to_vec()), Err(Problem::Damaged("link".to_owned())));
+    assert_eq!(again.add("link", b"FTQL\x02".to_vec()), Err(Problem::Version("link".to_owned(), 2)));
 }
 
 #[test]
 fn limits_refuse_and_a_reading_can_be_cancelled() {
-    assert_eq!(
-        Files::check_size(FILES_MAX + 1, 0),
-        Err(Problem::TooManyFiles(FILES_MAX))
-    );
-    assert!(
-        Files::check_size(1, 1 << 30)
-            .unwrap_err()
-            .to_string()
-            .contains("300 MB")
-    );
-    let nodes: String = (0..20_000)
-        .map(|id| format!("raft: {id:016x} became follower at term 1\n"))
-        .collect();
-    assert!(
-        try_read(&[("many", &nodes)], None)
-            .unwrap_err()
-            .to_string()
-            .contains("more than 128 nodes")
-    );
+    assert_eq!(Files::check_size(FILES_MAX + 1, 0), Err(Problem::TooManyFiles(FILES_MAX)));
+    assert!(Files::check_size(1, 1 << 30).unwrap_err().to_string().contains("300 MB"));
+    let nodes: String = (0..20_000).map(|id| format!("raft: {id:016x} became follower at term 1\n")).collect();
+    assert!(try_read(&[("many", &nodes)], None).unwrap_err().to_string().contains("more than 128 nodes"));
     let mut files = Files::default();
-    files
-        .add("long", "raft: 1 became follower at term 1\n".repeat(20_000).into())
-        .unwrap();
-    assert_eq!(
-        readers::read(&files, None, |done| done < 0.5).unwrap_err(),
-        Problem::Cancelled
-    );
+    files.add("long", "raft: 1 became follower at term 1\n".repeat(20_000).into()).unwrap();
+    assert_eq!(readers::read(&files, None, |done| done < 0.5).unwrap_err(), Problem::Cancelled);
 }

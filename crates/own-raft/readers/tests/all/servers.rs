@@ -10,12 +10,9 @@ const IDS: [&str; 3] = ["aaaaaaaaaaaaaaa1", "bbbbbbbbbbbbbbb2", "ccccccccccccccc
 pub(crate) fn etcd(name: &str, lines: &[&str]) -> Named {
     let line = |line: &&str| {
         let (seconds, sentence) = line.split_once(' ').unwrap();
-        let words = sentence.split(' ').map(|word| {
-            ["A", "B", "C"]
-                .iter()
-                .position(|id| *id == word)
-                .map_or(word, |at| IDS[at])
-        });
+        let words = sentence
+            .split(' ')
+            .map(|word| ["A", "B", "C"].iter().position(|id| *id == word).map_or(word, |at| IDS[at]));
         let (seconds, sentence) = (seconds.parse::<f64>().unwrap(), words.collect::<Vec<_>>().join(" "));
         format!("2018-05-05 12:00:{seconds:09.6} I | raft: {sentence}\n")
     };
@@ -25,26 +22,17 @@ pub(crate) fn etcd(name: &str, lines: &[&str]) -> Named {
 #[test]
 fn a_killed_leader_is_found_in_both_forms_of_etcd() {
     // The time without a leader runs from the first lost connection to the new leader's line.
-    for (folder, expected, old, leaderless_us) in [
-        ("etcd-3.4-plain", "2 n2, 3 n1", "n2", 281_498),
-        ("etcd-json", "2 n3, 3 n2", "n3", 1_166_000),
-    ] {
+    for (folder, expected, old, leaderless_us) in
+        [("etcd-3.4-plain", "2 n2, 3 n1", "n2", 281_498), ("etcd-json", "2 n3, 3 n2", "n3", 1_166_000)]
+    {
         let run = run_of(&texts(&sample(folder)));
         assert_eq!(leaders(&run), expected);
         assert_sound(&run);
-        let held = [
-            Guarantee::ElectionSafety,
-            Guarantee::OneVoteATerm,
-            Guarantee::NoVoteForAWorseLog,
-            Guarantee::Monotonic,
-        ];
+        let held =
+            [Guarantee::ElectionSafety, Guarantee::OneVoteATerm, Guarantee::NoVoteForAWorseLog, Guarantee::Monotonic];
         assert_eq!(with(&run, Verdict::Held), held);
         let second = observed::reigns(&run).remove(1);
-        assert!(
-            second.reason.starts_with(&format!("{old} went down")),
-            "{}",
-            second.reason
-        );
+        assert!(second.reason.starts_with(&format!("{old} went down")), "{}", second.reason);
         assert_eq!(second.leaderless.unwrap().us, leaderless_us);
         let first_warning = run.describe(&run.events[second.warnings[0].event]);
         assert_eq!(first_warning, format!("no connection to {old}"));
@@ -64,28 +52,16 @@ fn prefixes_and_other_orders_change_nothing() {
     ];
     let plain = run_of(&files);
     for prefix in prefixes {
-        let lines = (1..)
-            .zip(&files)
-            .flat_map(|(node, (_, text))| text.lines().map(move |line| prefix(node, line)));
+        let lines = (1..).zip(&files).flat_map(|(node, (_, text))| text.lines().map(move |line| prefix(node, line)));
         let run = run_of(&[("all.txt", lines.collect::<String>())]);
-        assert_eq!(
-            (leaders(&run), run.span(), run.events.len()),
-            (leaders(&plain), plain.span(), plain.events.len())
-        );
+        assert_eq!((leaders(&run), run.span(), run.events.len()), (leaders(&plain), plain.span(), plain.events.len()));
     }
-    let reversed = |(name, text): &Named| {
-        (
-            name.clone(),
-            text.lines().rev().flat_map(|line| [line, "\n"]).collect::<String>(),
-        )
-    };
+    let reversed =
+        |(name, text): &Named| (name.clone(), text.lines().rev().flat_map(|line| [line, "\n"]).collect::<String>());
     let run = run_of(&files.iter().map(reversed).collect::<Vec<_>>());
     assert_eq!(leaders(&run), leaders(&plain));
     assert_sound(&run);
-    let pasted = run_of(&[(
-        "pasted",
-        files.iter().map(|(_, text)| text.as_str()).collect::<String>(),
-    )]);
+    let pasted = run_of(&[("pasted", files.iter().map(|(_, text)| text.as_str()).collect::<String>())]);
     assert_eq!((pasted.nodes.len(), observed::reigns(&pasted).len()), (3, 2));
 }
 
@@ -117,10 +93,7 @@ fn a_named_leader_and_a_pre_vote_are_no_events() {
             "a",
             &[
                 "1 A became leader at term 2",
-                &format!(
-                    "8 A [term: 2] received a MsgAppResp message with higher term from {} [term: 6]",
-                    IDS[1]
-                ),
+                &format!("8 A [term: 2] received a MsgAppResp message with higher term from {} [term: 6]", IDS[1]),
                 "8.1 A became follower at term 6",
                 "8.2 raft.node: A changed leader from A to B at term 6",
                 "9 A [logterm: 2, index: 9, vote: 0] cast MsgVote for C [logterm: 2, index: 9] at term 7",
@@ -132,10 +105,7 @@ fn a_named_leader_and_a_pre_vote_are_no_events() {
     assert_eq!(leaders(&run), "2 a, 7 c");
     assert_sound(&run);
     let reigns = observed::reigns(&run);
-    assert_eq!(
-        reigns[1].leaderless, None,
-        "the missing log may show a leader of term 6"
-    );
+    assert_eq!(reigns[1].leaderless, None, "the missing log may show a leader of term 6");
     assert!(reigns[1].reason.contains("had the higher term 6"));
     assert_eq!(observed::named_leaders(&run, &reigns)[0].term, Some(6));
 }
@@ -190,21 +160,12 @@ fn a_cluster_that_was_made_again_cannot_be_judged() {
         etcd("b", &["31 B became leader at term 2"]),
     ]);
     assert_eq!(with(&run, Verdict::Broken), []);
-    assert!(
-        judgement(&run, Guarantee::ElectionSafety)
-            .text
-            .starts_with("a may have lost its data")
-    );
+    assert!(judgement(&run, Guarantee::ElectionSafety).text.starts_with("a may have lost its data"));
 }
 
 #[test]
 fn two_clusters_are_two_runs() {
-    let files = [
-        texts(&sample("etcd-3.4-plain")),
-        texts(&sample("etcd-json")),
-        texts(&sample("hashicorp")),
-    ]
-    .concat();
+    let files = [texts(&sample("etcd-3.4-plain")), texts(&sample("etcd-json")), texts(&sample("hashicorp"))].concat();
     let runs = try_read(&files, None).unwrap().runs;
     assert_eq!(runs.iter().map(|run| run.nodes.len()).collect::<Vec<_>>(), [3, 3, 3]);
     runs.iter().for_each(assert_sound);
@@ -212,15 +173,9 @@ fn two_clusters_are_two_runs() {
 
 #[test]
 fn a_last_line_that_is_cut_in_its_term_is_left_out() {
-    let (name, text) = etcd(
-        "b",
-        &["5 B became candidate at term 21", "6 B became leader at term 21"],
-    );
+    let (name, text) = etcd("b", &["5 B became candidate at term 21", "6 B became leader at term 21"]);
     let a = etcd("a", &["1 A became leader at term 2"]);
-    assert_eq!(
-        leaders(&run_of(&[a.clone(), (name.clone(), text.trim_end().to_owned())])),
-        "2 a, 21 b"
-    );
+    assert_eq!(leaders(&run_of(&[a.clone(), (name.clone(), text.trim_end().to_owned())])), "2 a, 21 b");
     assert_eq!(leaders(&run_of(&[a, (name, text[..text.len() - 2].to_owned())])), "2 a");
 }
 
@@ -234,16 +189,9 @@ fn a_clock_that_is_behind_is_moved() {
                 "40.004 A received MsgVoteResp from B at term 2",
             ],
         ),
-        etcd(
-            "b",
-            &["10.002 B [logterm: 1, index: 4, vote: 0] cast MsgVote for A [logterm: 1, index: 4] at term 2"],
-        ),
+        etcd("b", &["10.002 B [logterm: 1, index: 4, vote: 0] cast MsgVote for A [logterm: 1, index: 4] at term 2"]),
     ]);
-    assert!(
-        run.notices[0].starts_with("The clock of b is behind by at least 30.0 s"),
-        "{:?}",
-        run.notices
-    );
+    assert!(run.notices[0].starts_with("The clock of b is behind by at least 30.0 s"), "{:?}", run.notices);
     assert_eq!(run.span().1 - run.span().0, 4_000);
 }
 
@@ -252,33 +200,17 @@ fn hashicorp_is_read_in_its_old_and_new_wording() {
     let run = run_of(&texts(&sample("hashicorp")));
     assert_eq!((leaders(&run), run.nodes.len()), ("7 alpha, 8 beta".to_owned(), 3));
     assert_sound(&run);
-    assert_eq!(
-        with(&run, Verdict::Held),
-        [Guarantee::ElectionSafety, Guarantee::OneVoteATerm]
-    );
+    assert_eq!(with(&run, Verdict::Held), [Guarantee::ElectionSafety, Guarantee::OneVoteATerm]);
     let second = observed::reigns(&run).remove(1);
-    assert_eq!(
-        second.reason,
-        "alpha stepped down, because it no longer heard a majority."
-    );
-    assert_eq!(
-        run.describe(&run.events[second.warnings[0].event]),
-        "no connection to beta"
-    );
-    assert_eq!(
-        Cursor::default().at(&run, i64::MAX)[2].term,
-        None,
-        "gamma has only proposed its term"
-    );
+    assert_eq!(second.reason, "alpha stepped down, because it no longer heard a majority.");
+    assert_eq!(run.describe(&run.events[second.warnings[0].event]), "no connection to beta");
+    assert_eq!(Cursor::default().at(&run, i64::MAX)[2].term, None, "gamma has only proposed its term");
 }
 
 #[test]
 fn each_region_is_a_run() {
     let runs = try_read(&texts(&sample("tikv")), None).unwrap().runs;
-    let found: Vec<_> = runs
-        .iter()
-        .map(|run| format!("{}: {}", run.title, leaders(run)))
-        .collect();
+    let found: Vec<_> = runs.iter().map(|run| format!("{}: {}", run.title, leaders(run))).collect();
     assert_eq!(found, ["region 2: 6 22", "region 3: 6 31"]);
     runs.iter().for_each(assert_sound);
     let ranges = "I170918 03:59:30.709710 39 raft.go:1 [n3,s7,r11/2:/Table/5] 2 became leader at term 6\n\
@@ -298,10 +230,7 @@ fn a_state_trace_has_roles_and_commits() {
         line(0, "InitState", "Follower", 5) + "{\"msg\":\"other\"}\n" + &line(1, "BecomeLeader", "Leader", 5);
     text += &line(2, "Commit", "Leader", 7);
     let run = run_of(&[("trace.ndjson", &text)]);
-    assert_eq!(
-        (leaders(&run), Cursor::default().at(&run, i64::MAX)[0].commit),
-        ("2 1".to_owned(), Some(7))
-    );
+    assert_eq!((leaders(&run), Cursor::default().at(&run, i64::MAX)[0].commit), ("2 1".to_owned(), Some(7)));
     assert_sound(&run);
     let run = run_of(&[("trace.ndjson", text + &line(3, "Commit", "Leader", 6))]);
     assert_eq!(proof(&run, Guarantee::Monotonic).1, [5, 4]);
@@ -315,30 +244,20 @@ fn rotated_reversed_and_copied_logs_of_hashicorp_give_the_same_leaders() {
         (leaders(&run), run.nodes.len())
     };
     let changed = |change: &dyn Fn(&str, Vec<&str>) -> Vec<Named>| {
-        let each = files
-            .iter()
-            .flat_map(|(name, text)| change(name, text.split_inclusive('\n').collect()));
+        let each = files.iter().flat_map(|(name, text)| change(name, text.split_inclusive('\n').collect()));
         summary(&each.collect::<Vec<_>>())
     };
     let one_line_each = |name: &str, lines: Vec<&str>| {
         let part = |(age, line): (usize, &&str)| {
-            (
-                format!("{name}.{age}").trim_end_matches(".0").to_owned(),
-                (*line).to_owned(),
-            )
+            (format!("{name}.{age}").trim_end_matches(".0").to_owned(), (*line).to_owned())
         };
         lines.iter().rev().enumerate().map(part).collect()
     };
     let reversed = |name: &str, lines: Vec<&str>| vec![(name.to_owned(), lines.into_iter().rev().collect())];
     let copied = |name: &str, lines: Vec<&str>| {
-        [name.replace(".log", " (1).log"), name.to_owned()]
-            .map(|name| (name, lines.concat()))
-            .into()
+        [name.replace(".log", " (1).log"), name.to_owned()].map(|name| (name, lines.concat())).into()
     };
-    assert_eq!(
-        [changed(&one_line_each), changed(&reversed), changed(&copied)].to_vec(),
-        vec![summary(&files); 3]
-    );
+    assert_eq!([changed(&one_line_each), changed(&reversed), changed(&copied)].to_vec(), vec![summary(&files); 3]);
 }
 
 #[test]
@@ -358,36 +277,20 @@ fn a_leader_that_was_shut_down_has_not_crashed() {
     let tikv = |seconds: u32, sentence: &str| {
         format!("[2025/01/05 08:00:{seconds}.000 +08:00] [INFO] [raft.rs:1] {sentence}\n")
     };
-    let leads = |seconds, id: u32| {
-        tikv(
-            seconds,
-            &format!("[\"became leader at term {id}\"] [raft_id={id}] [region_id=9]"),
-        )
-    };
+    let leads =
+        |seconds, id: u32| tikv(seconds, &format!("[\"became leader at term {id}\"] [raft_id={id}] [region_id=9]"));
     let consul = |seconds: u32, id: u32| {
         let node = format!("\"Node at 10.0.0.{id}:8300 [Leader]\"");
         format!("2025-01-05T08:00:{seconds}.000Z [INFO]  agent.server.raft: entering leader state: leader={node}\n")
     };
-    let pd = [
-        "10 A became leader at term 2",
-        "20 received terminated signal, shutting down...",
-    ];
+    let pd = ["10 A became leader at term 2", "20 received terminated signal, shutting down..."];
     for (old, new) in [
-        (
-            leads(10, 1) + &tikv(20, "[\"receive signal 15, stopping server...\"]"),
-            leads(50, 2),
-        ),
+        (leads(10, 1) + &tikv(20, "[\"receive signal 15, stopping server...\"]"), leads(50, 2)),
         (etcd("", &pd).1, etcd("", &["50 B became leader at term 3"]).1),
-        (
-            consul(10, 1) + "2025-01-05T08:00:20.000Z [INFO]  agent: Requesting shutdown\n",
-            consul(50, 2),
-        ),
+        (consul(10, 1) + "2025-01-05T08:00:20.000Z [INFO]  agent: Requesting shutdown\n", consul(50, 2)),
     ] {
         let reigns = observed::reigns(&run_of(&[("a.log", &old), ("b.log", &new)]));
-        assert!(
-            reigns[1].reason.contains(" was shut down as the leader"),
-            "{old}{reigns:?}"
-        );
+        assert!(reigns[1].reason.contains(" was shut down as the leader"), "{old}{reigns:?}");
         assert_eq!(reigns[1].leaderless.unwrap().sentence(), "Nobody led for 30.0 s.");
         assert_eq!(reigns[0].until_us - reigns[0].from_us, 10_000_000);
     }
@@ -404,10 +307,7 @@ fn a_leader_does_not_take_the_term_of_an_election_long_ago() {
     };
     let run = run_of(&[("a.log", log(1, 10)), ("b.log", log(2, 50))]);
     assert_sound(&run);
-    assert_eq!(
-        Vec::from_iter(observed::reigns(&run).iter().map(|it| it.term)),
-        [Some(2), None]
-    );
+    assert_eq!(Vec::from_iter(observed::reigns(&run).iter().map(|it| it.term)), [Some(2), None]);
     let run = run_of(&[("a.log", log(1, 10)), ("b.log", log(2, 10))]);
     assert_eq!(with(&run, Verdict::Broken), [Guarantee::ElectionSafety]);
 }
@@ -437,19 +337,9 @@ fn lines_that_a_window_has_cut_break_nothing() {
 
 #[test]
 fn a_higher_term_is_traced_to_its_candidate() {
-    let higher = format!(
-        "8 A [term: 2] received a MsgAppResp message with higher term from {} [term: 4]",
-        IDS[1]
-    );
+    let higher = format!("8 A [term: 2] received a MsgAppResp message with higher term from {} [term: 4]", IDS[1]);
     let run = run_of(&[
-        etcd(
-            "a",
-            &[
-                "1 A became leader at term 2",
-                &higher,
-                "8.1 A became follower at term 4",
-            ],
-        ),
+        etcd("a", &["1 A became leader at term 2", &higher, "8.1 A became follower at term 4"]),
         etcd("b", &["3 B became candidate at term 3"]),
         etcd("c", &["5 C became candidate at term 4", "9 C became leader at term 5"]),
     ]);

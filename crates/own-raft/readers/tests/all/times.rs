@@ -35,14 +35,10 @@ impl Moment {
 /// The form of a line, its words for the levels *info* and *warning*, a leader's message, and a warning that is also an event.
 type Format = (&'static str, [&'static str; 2], [&'static str; 2]);
 
-const OF_ETCD: [&str; 2] = [
-    "aaaaaaaaaaaaaaa1 became leader at term 5",
-    "health check for peer bbbbbbbbbbbbbbb2 could not connect",
-];
-const OF_HASHICORP: [&str; 2] = [
-    "entering leader state: leader=Node at 10.0.0.1:8300 [Leader]",
-    "failed to contact: server-id=b time=2.5s",
-];
+const OF_ETCD: [&str; 2] =
+    ["aaaaaaaaaaaaaaa1 became leader at term 5", "health check for peer bbbbbbbbbbbbbbb2 could not connect"];
+const OF_HASHICORP: [&str; 2] =
+    ["entering leader state: leader=Node at 10.0.0.1:8300 [Leader]", "failed to contact: server-id=b time=2.5s"];
 
 #[rustfmt::skip]
 const FORMATS: [Format; 12] = [
@@ -108,16 +104,9 @@ fn log((form, [info, warning], [leads, warns]): Format, zone: i64, prefix: &str,
     ];
     let wrap = |(ms, line): (i64, String)| {
         // The collector gets each line a little later.
-        let arrival = Moment {
-            ms: if ms < 9_000 { ms + 400 } else { ms },
-            zone: prefix_zone,
-        };
+        let arrival = Moment { ms: if ms < 9_000 { ms + 400 } else { ms }, zone: prefix_zone };
         let quoted = format!("{:?}", format!("{line}\n"));
-        arrival
-            .write(prefix)
-            .replace("<line>", &line)
-            .replace("<quoted>", &quoted)
-            + "\n"
+        arrival.write(prefix).replace("<line>", &line).replace("<quoted>", &quoted) + "\n"
     };
     lines.map(wrap).concat()
 }
@@ -135,37 +124,26 @@ fn times_of(run: &Run, number: u32) -> Vec<(String, i64)> {
 #[test]
 fn no_prefix_and_no_zone_changes_the_time_of_a_line() {
     let zones = &ZONES[..sweep::size(2, ZONES.len())];
-    let cases = FORMATS
-        .into_iter()
-        .flat_map(|format| zones.iter().map(move |zone| (format, *zone)));
+    let cases = FORMATS.into_iter().flat_map(|format| zones.iter().map(move |zone| (format, *zone)));
     for (format, zone) in cases {
         let bare = run_of(&[("own.log", log(format, zone, "<line>", 0))]);
         // Seconds since 1970 have no zone.
         let shown_zone = if format.0.contains("<unix>") { 0 } else { zone };
         let shown = |ms| {
-            let form = if format.0.contains("<ms>") {
-                "<time>.<ms>"
-            } else {
-                "<time>.000"
-            };
+            let form = if format.0.contains("<ms>") { "<time>.<ms>" } else { "<time>.000" };
             Moment { ms, zone: shown_zone }.write(form)
         };
         for (number, ms) in [(1, 1_250), (2, 4_750), (3, 6_500)] {
             let times = Vec::from_iter(times_of(&bare, number).into_iter().map(|(text, _)| text));
             assert_eq!(times, [shown(ms)], "line {number} of {format:?} in {zone}");
         }
-        for (prefix, prefix_zone) in PREFIXES
-            .into_iter()
-            .flat_map(|prefix| [(prefix, zone), (prefix, 0), (prefix, -180)])
+        for (prefix, prefix_zone) in
+            PREFIXES.into_iter().flat_map(|prefix| [(prefix, zone), (prefix, 0), (prefix, -180)])
         {
             let text = log(format, zone, prefix, prefix_zone);
             let run = run_of(&[("own.log", &text)]);
             for number in 1..4 {
-                assert_eq!(
-                    times_of(&run, number),
-                    times_of(&bare, number),
-                    "line {number} of\n{text}"
-                );
+                assert_eq!(times_of(&run, number), times_of(&bare, number), "line {number} of\n{text}");
             }
             let panic = Vec::from_iter(times_of(&run, 4).into_iter().map(|(text, _)| text));
             let expected = shown(if prefix.contains("<time>") { 9_000 } else { 6_500 });
@@ -177,10 +155,7 @@ fn no_prefix_and_no_zone_changes_the_time_of_a_line() {
 #[test]
 fn a_time_within_a_message_moves_no_other_line() {
     let mut lines = vec!["1 A became leader at term 2"; 9];
-    lines.insert(
-        1,
-        "2 the lease of Jan 01 01:02:03 is over, and A became leader at term 2",
-    );
+    lines.insert(1, "2 the lease of Jan 01 01:02:03 is over, and A became leader at term 2");
     lines.push("9 A became follower at term 3");
     let run = run_of(&[etcd("a", &lines)]);
     assert_eq!(times_of(&run, 11)[0].1 - times_of(&run, 1)[0].1, 8_000_000);
@@ -195,15 +170,8 @@ fn a_complaint_moves_with_the_clock_of_its_node() {
         + &warns(13, "the disk is full");
     let tagged = |tag: &str, log: &str| String::from_iter(log.lines().map(|line| format!("{tag} | {line}\n")));
     let merged = tagged("b", &behind) + &tagged("a", &ahead);
-    for run in [
-        run_of(&[("a.log", &ahead), ("b.log", &behind)]),
-        run_of(&[("all.log", &merged)]),
-    ] {
-        let mut times = Vec::from_iter(
-            run.complaints
-                .iter()
-                .map(|complaint| run.clock.text(complaint.at_us.unwrap())),
-        );
+    for run in [run_of(&[("a.log", &ahead), ("b.log", &behind)]), run_of(&[("all.log", &merged)])] {
+        let mut times = Vec::from_iter(run.complaints.iter().map(|complaint| run.clock.text(complaint.at_us.unwrap())));
         times.sort();
         assert_eq!(times, ["12:00:41.000", "12:00:42.000", "12:00:43.000"]);
         assert_eq!(run.clock.text(run.span().1), "12:00:42.000");
@@ -269,10 +237,7 @@ fn a_time_without_a_zone_is_in_the_zone_that_other_lines_of_its_file_name() {
                 let mut lines = vec![(main.0, [main.1[0], main.2[0]]), (main.0, [main.1[1], main.2[1]])];
                 lines.insert(position, (other.0, [other.1[1], "something is slow"]));
                 lines.push(("<text>", ["", "panic: no room"]));
-                let moment = |number: u32| Moment {
-                    ms: i64::from(number) * 2_000,
-                    zone,
-                };
+                let moment = |number: u32| Moment { ms: i64::from(number) * 2_000, zone };
                 let write = |(number, (form, words))| line_of(form, words, moment(number), (prefix, prefix_zone));
                 let log = String::from_iter((1..).zip(lines).map(write));
                 // The other line can be from another system.

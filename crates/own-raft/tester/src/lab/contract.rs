@@ -55,10 +55,7 @@ struct Node<'a> {
 pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
     let (mut nodes, mut found) = (vec![Node::default(); recording.lives.len()], Breaches::default());
     // The command at each node, term and index; and the indexes that `Start` has returned for each command.
-    let (mut places, mut indexes) = (
-        HashMap::<(usize, i64, i64), _>::new(),
-        HashMap::<_, Vec<(i64, &Word)>>::new(),
-    );
+    let (mut places, mut indexes) = (HashMap::<(usize, i64, i64), _>::new(), HashMap::<_, Vec<(i64, &Word)>>::new());
     let mut first_applied = HashMap::new();
     let mut accuse = |lead, rule| found.wrong_step = found.wrong_step.take().or(Some((lead, rule)));
     let mut causes = Vec::new();
@@ -82,17 +79,12 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
                         name(*node)
                     );
                     let code = Frame::at(place, "").map(|frame| sources.quote(&frame));
-                    accuse(
-                        Lead::at(*node, saved_us, text).with([word.to_string()]).with(code),
-                        SNAPSHOT_STAYS,
-                    );
+                    accuse(Lead::at(*node, saved_us, text).with([word.to_string()]).with(code), SNAPSHOT_STAYS);
                 }
             }
             Item::Applied(next) => {
                 let it = &mut nodes[next.node];
-                it.out_of_order(next, *at_us)
-                    .into_iter()
-                    .for_each(|lead| accuse(lead, IN_ORDER));
+                it.out_of_order(next, *at_us).into_iter().for_each(|lead| accuse(lead, IN_ORDER));
                 causes.extend(it.wrong_beginning(next, *at_us).filter(|_| causes.is_empty()));
                 it.applied = Some(next);
                 if let Some(command) = &next.command {
@@ -103,12 +95,7 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
                 }
             }
             Item::Said(node, word) => match &**word {
-                Word::Start {
-                    command,
-                    index,
-                    term,
-                    leads: true,
-                } => {
+                Word::Start { command, index, term, leads: true } => {
                     indexes.entry(command).or_default().push((*index, word));
                     if *index < 1 && causes.is_empty() {
                         let text = format!(
@@ -119,14 +106,9 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
                     }
                     let (first, earlier) = *places.entry((*node, *term, *index)).or_insert((command, word));
                     if first != command {
-                        let text = format!(
-                            "Start of {} returns index {index} for two commands in term {term}.",
-                            name(*node)
-                        );
-                        accuse(
-                            Lead::at(*node, *at_us, text).with([earlier.to_string(), word.to_string()]),
-                            OWN_INDEX,
-                        );
+                        let text =
+                            format!("Start of {} returns index {index} for two commands in term {term}.", name(*node));
+                        accuse(Lead::at(*node, *at_us, text).with([earlier.to_string(), word.to_string()]), OWN_INDEX);
                     }
                 }
                 word => nodes[*node].note(word, *at_us),
@@ -142,21 +124,12 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
     // The last `Start` of a crashed node may be unrecorded, so one command at an unknown index proves nothing.
     let is_shifted = |applied: &Applied| {
         let returned = indexes.get(applied.command.as_ref()?)?;
-        returned
-            .iter()
-            .all(|(index, _)| *index as u64 != applied.index)
-            .then_some(returned[0].1)
+        returned.iter().all(|(index, _)| *index as u64 != applied.index).then_some(returned[0].1)
     };
-    let shifted = Vec::from_iter(
-        first_applied
-            .values()
-            .filter_map(|(at_us, it)| Some((*at_us, *it, is_shifted(it)?))),
-    );
+    let shifted = Vec::from_iter(first_applied.values().filter_map(|(at_us, it)| Some((*at_us, *it, is_shifted(it)?))));
     let has_restart = nodes.iter().any(|it| it.has_crashed);
-    if let Some((at_us, applied, word)) = shifted
-        .iter()
-        .min_by_key(|(at_us, it, _)| (*at_us, it.index))
-        .filter(|_| shifted.len() > 1 || !has_restart)
+    if let Some((at_us, applied, word)) =
+        shifted.iter().min_by_key(|(at_us, it, _)| (*at_us, it.index)).filter(|_| shifted.len() > 1 || !has_restart)
     {
         let text = format!(
             "{} applies a command with index {}, but Start has returned another index for it. The tester waits at that one.",
@@ -165,16 +138,8 @@ pub(super) fn check(recording: &Recording, sources: &Sources) -> Breaches {
         );
         causes.push(Lead::at(applied.node, *at_us, text).with([word.to_string(), applied.original.clone()]));
     }
-    let untrimmed = nodes
-        .iter()
-        .enumerate()
-        .find_map(|(node, it)| it.untrimmed(node, recording.now_us));
-    let oddities = [
-        untrimmed,
-        first_index(recording),
-        wrong_term(recording),
-        applied_late(recording),
-    ];
+    let untrimmed = nodes.iter().enumerate().find_map(|(node, it)| it.untrimmed(node, recording.now_us));
+    let oddities = [untrimmed, first_index(recording), wrong_term(recording), applied_late(recording)];
     // A panic in a handler has its node.
     let may_have_panicked = |node: usize| recording.panic.as_ref().is_none_or(|call| call.node == node);
     let restarts = (0..nodes.len()).filter(|node| may_have_panicked(*node));
@@ -231,9 +196,7 @@ impl<'a> Node<'a> {
     fn wrong_beginning(&self, next: &Applied, at_us: u64) -> Option<Lead> {
         let (node, index) = (name(next.node), next.index);
         let is_expected = match self.snapshots.last() {
-            Some(_) => index
-                .checked_sub(1)
-                .is_some_and(|before| self.snapshots.contains(&before)),
+            Some(_) => index.checked_sub(1).is_some_and(|before| self.snapshots.contains(&before)),
             None => index <= 1,
         };
         let text = match (&next.command, self.snapshots.last()) {
@@ -259,9 +222,7 @@ impl<'a> Node<'a> {
 
     /// Finds a restart shortly before the end, after which the node has applied no command.
     fn recent_restart(&self, node: usize, end_us: u64) -> Option<Lead> {
-        let at_us = self
-            .restarted_us
-            .filter(|at_us| end_us - at_us <= RECENT_US && self.command.is_none())?;
+        let at_us = self.restarted_us.filter(|at_us| end_us - at_us <= RECENT_US && self.command.is_none())?;
         let advice = match self.snapshots.last() {
             Some(last) => {
                 format!("It has a snapshot up to index {last}, so commitIndex and lastApplied must begin there.")
@@ -283,10 +244,7 @@ impl<'a> Node<'a> {
             self.taken,
             self.state_bytes
         );
-        let last = self
-            .snapshots
-            .last()
-            .filter(|_| self.taken >= SNAPSHOTS_MIN && !self.has_shrunk)?;
+        let last = self.snapshots.last().filter(|_| self.taken >= SNAPSHOTS_MIN && !self.has_shrunk)?;
         Some(Lead::at(node, end_us, text).with([Word::Snapshot(*last).to_string()]))
     }
 }
@@ -328,9 +286,7 @@ fn wrong_term(recording: &Recording) -> Option<Lead> {
 
 fn applied_late(recording: &Recording) -> Option<Lead> {
     let (at_us, late) = recording.applied_late.as_ref()?;
-    let text = format!(
-        "A killed instance of {} still sends on applyCh after the node has started again.",
-        name(late.node)
-    );
+    let text =
+        format!("A killed instance of {} still sends on applyCh after the node has started again.", name(late.node));
     Some(Lead::at(late.node, *at_us, text).with([late.original.clone()]))
 }

@@ -57,9 +57,7 @@ pub(super) fn check(transcript: &Transcript, nodes: usize) -> Option<Step> {
     };
     for (_, item) in transcript {
         if let Item::Said(node, word) = item
-            && let Word::Start {
-                command, leads: true, ..
-            } = &**word
+            && let Word::Start { command, leads: true, .. } = &**word
         {
             it.takers.entry(command).or_default().insert(*node);
         }
@@ -86,10 +84,7 @@ impl<'a> Cluster<'a> {
     /// Reports whether entries have the commands as `Start` gets them. A program may also encode them.
     fn has_plain_commands(&self, transcript: &Transcript) -> bool {
         let entries = transcript.iter().filter_map(|(_, item)| match item {
-            Item::Sent(Sent {
-                rpc: Rpc::Append(append),
-                ..
-            }) => append.entries.as_ref(),
+            Item::Sent(Sent { rpc: Rpc::Append(append), .. }) => append.entries.as_ref(),
             _ => None,
         });
         let mut commands = entries.flatten().filter_map(|entry| entry.command.as_ref()).peekable();
@@ -116,8 +111,7 @@ impl<'a> Cluster<'a> {
         }
         let entries = append.entries.as_deref();
         // An append of a leader with a wrong log can remove entries, too.
-        it.restored
-            .take_if(|_| is_receiver && entries.is_none_or(|all| !all.is_empty()));
+        it.restored.take_if(|_| is_receiver && entries.is_none_or(|all| !all.is_empty()));
         it.may_have_all |= is_receiver && entries.is_none_or(|all| all.iter().any(|entry| entry.command.is_none()));
         for (offset, entry) in (1..).zip(entries.into_iter().flatten()) {
             it.commands.extend(&entry.command);
@@ -130,8 +124,7 @@ impl<'a> Cluster<'a> {
     fn apply(&mut self, applied: &'a Applied, at_us: u64) -> Option<Step> {
         let command = applied.command.as_ref().filter(|_| applied.index > 0)?;
         self.nodes[applied.node].applied = Some(applied);
-        self.lacks_majority(applied, command, at_us)
-            .or_else(|| self.ignores_previous_entry(applied, command))
+        self.lacks_majority(applied, command, at_us).or_else(|| self.ignores_previous_entry(applied, command))
     }
 
     fn lacks_majority(&self, applied: &Applied, command: &Value, at_us: u64) -> Option<Step> {
@@ -139,10 +132,7 @@ impl<'a> Cluster<'a> {
         let may_have_it = |(node, it): &(usize, &Node<'_>)| {
             *node == applied.node || it.may_have_all || it.commands.contains(command) || takers.contains(node)
         };
-        let (count, nodes) = (
-            self.nodes.iter().enumerate().filter(may_have_it).count(),
-            self.nodes.len(),
-        );
+        let (count, nodes) = (self.nodes.iter().enumerate().filter(may_have_it).count(), self.nodes.len());
         (2 * count <= nodes).then(|| {
             let (node, index) = (name(applied.node), applied.index);
             let text = format!(
@@ -171,9 +161,7 @@ impl<'a> Cluster<'a> {
         let Word::Start { index, leads: true, .. } = *word else {
             return None;
         };
-        let index = u64::try_from(index)
-            .ok()
-            .filter(|it| (1..=applied.index).contains(it))?;
+        let index = u64::try_from(index).ok().filter(|it| (1..=applied.index).contains(it))?;
         let text = format!(
             "{} loses entries in a crash: it has applied entry {} before, but afterwards its Start gives index {index} to a new command. Look at whether it saves after each change of its log, and at what it reads back.",
             name(node),

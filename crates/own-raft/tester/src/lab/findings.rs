@@ -45,19 +45,10 @@ impl LabTest {
         let (nothing, failure) = (GoReports::default(), test.failure().filter(|_| is_last));
         let reports = if is_last { &test.reports } else { &nothing };
         let panic = reports.panic(sources).map(|lead| match &recording.panic {
-            Some(call) => Lead {
-                place: Some((call.node, call.since_us)),
-                ..lead
-            }
-            .with(call.request.clone()),
+            Some(call) => Lead { place: Some((call.node, call.since_us)), ..lead }.with(call.request.clone()),
             None => lead,
         });
-        let contract::Breaches {
-            wrong_step,
-            causes,
-            oddities,
-            restart,
-        } = contract::check(recording, sources);
+        let contract::Breaches { wrong_step, causes, oddities, restart } = contract::check(recording, sources);
         let (nodes, connected, hang) = (recording.lives.len(), recording.connected(), hang(recording, sources));
         let hangs = hang.is_some();
         let has_append = has_sent(transcript, |rpc| matches!(rpc, Rpc::Append(_)));
@@ -87,11 +78,7 @@ impl LabTest {
         }
         let go_reports = Vec::from_iter(panic.into_iter().chain(reports.races(sources)));
         let verdict = failure.as_ref().map(|why| Lead::new(format!("{}: {why}", test.name)));
-        for (leads, kind) in [
-            (stall.as_slice(), "stall"),
-            (&go_reports, "failure"),
-            (verdict.as_slice(), "failure"),
-        ] {
+        for (leads, kind) in [(stall.as_slice(), "stall"), (&go_reports, "failure"), (verdict.as_slice(), "failure")] {
             for lead in leads {
                 lead.add_to(&mut records, kind, end_us);
             }
@@ -121,12 +108,7 @@ impl LabTest {
         let mut output = Output::default();
         text.lines().for_each(|line| drop(output.add(line, "/lab")));
         let test = output.finish(false).pop().unwrap_or_default();
-        LabTest::new(
-            &test,
-            true,
-            &Recording::read(text.as_bytes(), &Fields::default()),
-            &Sources("/lab".into()),
-        )
+        LabTest::new(&test, true, &Recording::read(text.as_bytes(), &Fields::default()), &Sources("/lab".into()))
     }
 }
 
@@ -140,21 +122,12 @@ fn hang(recording: &Recording, sources: &Sources) -> Option<Lead> {
         call.method,
         duration(waited_us)
     );
-    Some(with_stacks(
-        Lead::at(call.node, call.since_us, text).with(call.request.clone()),
-        recording,
-        sources,
-    ))
+    Some(with_stacks(Lead::at(call.node, call.since_us, text).with(call.request.clone()), recording, sources))
 }
 
 /// Adds where the goroutines of the lead's node are, if it has hung or been silent since that instant.
 fn with_stacks(lead: Lead, recording: &Recording, sources: &Sources) -> Lead {
-    let profile = lead
-        .place
-        .and_then(|(node, at_us)| recording.stacks.get(&node).filter(|(taken_us, _)| *taken_us >= at_us));
-    lead.with(
-        profile
-            .into_iter()
-            .flat_map(|(_, text)| sources.waiting(&stacks::of_profile(text))),
-    )
+    let profile =
+        lead.place.and_then(|(node, at_us)| recording.stacks.get(&node).filter(|(taken_us, _)| *taken_us >= at_us));
+    lead.with(profile.into_iter().flat_map(|(_, text)| sources.waiting(&stacks::of_profile(text))))
 }

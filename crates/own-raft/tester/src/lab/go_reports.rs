@@ -48,19 +48,12 @@ impl GoReports {
             if !self.warnings.contains(&warning) && self.warnings.len() < KINDS_MAX {
                 self.warnings.push(warning);
             }
-        } else if let Some((_, stacks)) = self
-            .end
-            .as_mut()
-            .filter(|(_, all)| self.is_in_end && all.len() < STACKS_MAX)
+        } else if let Some((_, stacks)) = self.end.as_mut().filter(|(_, all)| self.is_in_end && all.len() < STACKS_MAX)
         {
             if line.starts_with("goroutine ") && line.ends_with(':') {
-                stacks.push(Stack {
-                    count: 1,
-                    frames: Vec::new(),
-                });
-            } else if let Some(stack) = stacks
-                .last_mut()
-                .filter(|_| line.starts_with('\t') && !self.previous.starts_with("created by "))
+                stacks.push(Stack { count: 1, frames: Vec::new() });
+            } else if let Some(stack) =
+                stacks.last_mut().filter(|_| line.starts_with('\t') && !self.previous.starts_with("created by "))
             {
                 add_frame(&mut stack.frames, line, &self.previous);
             }
@@ -71,13 +64,9 @@ impl GoReports {
     fn add_to_race(&mut self, line: &str) {
         let Some(accesses) = &mut self.race else { return };
         if line.starts_with("Goroutine ") || line.starts_with("==================") {
-            self.races
-                .extend(self.race.take().filter(|_| self.races.len() < KINDS_MAX));
+            self.races.extend(self.race.take().filter(|_| self.races.len() < KINDS_MAX));
         } else if let Some((access, _)) = line.split_once(" at 0x").filter(|_| accesses.len() < 2) {
-            accesses.push((
-                shortened(access.to_lowercase().trim_start_matches("previous ")),
-                Vec::new(),
-            ));
+            accesses.push((shortened(access.to_lowercase().trim_start_matches("previous ")), Vec::new()));
         } else if let Some((_, frames)) = accesses.last_mut().filter(|_| line.starts_with("      ")) {
             add_frame(frames, line, &self.previous);
         }
@@ -122,11 +111,10 @@ impl GoReports {
                 "Go has found {count} data races. In each, two goroutines use a variable without a common lock."
             ),
         };
-        let lines = pairs.into_iter().take(SHOWN_MAX).flat_map(|pair| {
-            pair.into_iter()
-                .zip(["", "and "])
-                .map(|(access, start)| format!("{start}{access}"))
-        });
+        let lines = pairs
+            .into_iter()
+            .take(SHOWN_MAX)
+            .flat_map(|pair| pair.into_iter().zip(["", "and "]).map(|(access, start)| format!("{start}{access}")));
         Some(Lead::new(text).with(lines))
     }
 }

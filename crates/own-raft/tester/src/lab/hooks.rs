@@ -44,11 +44,8 @@ pub(super) const MAKE: Hook = (
     r"^func Make\w*\(\s*(\w+) \[\]\*\w+\.ClientEnd,(?:\s|//.*)*(\w+) int,(?:\s|//.*)*(\w+) [^{]*?(\w+) chan[^{]*\{",
     "$0 ftqtap.FtqMake($1, $2, $3, $4);",
 );
-pub(super) const APPLY: Hook = (
-    "loop over applyCh",
-    r"for (\w+) := range applyCh \{",
-    "$0 ftqtap.FtqApply(applyCh, $1);",
-);
+pub(super) const APPLY: Hook =
+    ("loop over applyCh", r"for (\w+) := range applyCh \{", "$0 ftqtap.FtqApply(applyCh, $1);");
 /// The hooks that not every year has.
 #[rustfmt::skip]
 pub(super) const WHERE_FOUND: [Hook; 4] = [
@@ -95,11 +92,8 @@ pub(super) fn insert_at_results(code: &mut Vec<u8>) {
     let method = compiled(r"^(func \((\w+) \*Raft\) (?:Start\((\w+) [^)\n]*\)|GetState\(\)) )\(([\w, ]*)\) \{");
     let hooked = method.replace_all(code, |found: &Captures<'_>| {
         let part = |number| found.get(number).map(|it| String::from_utf8_lossy(it.as_bytes()));
-        let (head, raft, results) = (
-            part(1).unwrap_or_default(),
-            part(2).unwrap_or_default(),
-            part(4).unwrap_or_default(),
-        );
+        let (head, raft, results) =
+            (part(1).unwrap_or_default(), part(2).unwrap_or_default(), part(4).unwrap_or_default());
         let parts = Vec::from_iter(results.split(',').map(str::trim));
         let has_names = parts.iter().any(|part| part.contains(' '));
         let named = |(number, part): (usize, &&str)| match has_names {
@@ -108,11 +102,8 @@ pub(super) fn insert_at_results(code: &mut Vec<u8>) {
             false => format!("ftq{number} {part}"),
         };
         let results = Vec::from_iter(parts.iter().enumerate().map(named));
-        let pointers = String::from_iter(
-            results
-                .iter()
-                .map(|it| format!(", &{}", it.split(' ').next().unwrap_or_default())),
-        );
+        let pointers =
+            String::from_iter(results.iter().map(|it| format!(", &{}", it.split(' ').next().unwrap_or_default())));
         let call = match part(3) {
             Some(command) if command == "_" => return found[0].to_vec(),
             Some(command) => format!("FtqStart({raft}, {command}{pointers})"),
@@ -140,9 +131,7 @@ pub(super) fn add_import(code: &mut Vec<u8>, path: &str) {
 /// Moves the sockets of daemons into a folder, so that those of a killed test go with it.
 pub(super) fn move_sockets(code: &mut Vec<u8>, folder: &str) {
     let moved = format!("{}{folder}/\"", "${1}\"");
-    *code = compiled(r#"(func SockName\(.*\{\s*return )"/tmp/[^"]*""#)
-        .replace(code, moved.as_bytes())
-        .into_owned();
+    *code = compiled(r#"(func SockName\(.*\{\s*return )"/tmp/[^"]*""#).replace(code, moved.as_bytes()).into_owned();
 }
 
 #[cfg(test)]

@@ -31,21 +31,13 @@ impl LabTest {
         let run = reader.finish().map_err(|why| why.to_string())?;
         let position = |finding: &Finding| finding.lines.first().map_or(0, |line| line.number as usize - 1);
         let step = observed::wrong_step(&run).map(|it| (it.finding, it.text, it.rule));
-        let broken = observed::judge(&run)
-            .into_iter()
-            .filter(|it| it.verdict == Verdict::Broken);
+        let broken = observed::judge(&run).into_iter().filter(|it| it.verdict == Verdict::Broken);
         let broken =
             broken.filter_map(|it| Some((it.finding?, it.text, Observable::of(it.guarantee)?.statement.to_owned())));
-        let first = step
-            .into_iter()
-            .chain(broken)
-            .min_by_key(|(finding, ..)| position(finding));
+        let first = step.into_iter().chain(broken).min_by_key(|(finding, ..)| position(finding));
         Ok(first.map(|(finding, text, rule)| {
             let mut messages = Vec::from_iter(
-                finding
-                    .lines
-                    .iter()
-                    .filter_map(|line| self.records.get(line.number as usize - 1)?.original.as_deref()),
+                finding.lines.iter().filter_map(|line| self.records.get(line.number as usize - 1)?.original.as_deref()),
             );
             messages.dedup();
             Mistake {

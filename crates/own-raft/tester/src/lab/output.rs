@@ -24,41 +24,24 @@ impl Printed {
         let reason = match self.has_passed {
             // A daemon can panic without the tester's notice.
             Some(true) => Some(fatal.filter(|it| it.starts_with("panic") || it.starts_with("fatal error"))?),
-            Some(false) => self
-                .logged
-                .as_ref()
-                .filter(|_| fatal.is_none_or(|it| !it.starts_with("panic")))
-                .or(fatal),
+            Some(false) => self.logged.as_ref().filter(|_| fatal.is_none_or(|it| !it.starts_with("panic"))).or(fatal),
             // The tester of daemons can fail, and then exit while it tidies up.
             None => fatal.or(self.logged.as_ref()),
         };
-        Some(
-            reason
-                .or(self.latest.as_ref())
-                .map_or("go test gives no reason", String::as_str)
-                .to_owned(),
-        )
+        Some(reason.or(self.latest.as_ref()).map_or("go test gives no reason", String::as_str).to_owned())
     }
 
     fn add(&mut self, line: &str, folder: &str) {
         self.reports.add(line);
-        let is_fatal = ["panic: ", "fatal error: ", "Fatal: "]
-            .iter()
-            .any(|start| line.starts_with(start));
+        let is_fatal = ["panic: ", "fatal error: ", "Fatal: "].iter().any(|start| line.starts_with(start));
         if let Some(start) = is_fatal.then_some(0).or_else(|| line.find("apply error: ")) {
-            self.fatal
-                .get_or_insert_with(|| (shortened(&line[start..]), is_fatal && !line.contains("test timed out")));
+            self.fatal.get_or_insert_with(|| (shortened(&line[start..]), is_fatal && !line.contains("test timed out")));
         } else if let Some((fatal, lacks_place @ true)) = &mut self.fatal
-            && let Some(place) = line
-                .trim_start()
-                .strip_prefix(folder)
-                .and_then(|it| it.split(' ').next())
+            && let Some(place) = line.trim_start().strip_prefix(folder).and_then(|it| it.split(' ').next())
             && (place.contains("_test.go") || !fatal.starts_with("Fatal"))
         {
             (*fatal, *lacks_place) = (format!("{fatal} ({})", shortened(place.trim_start_matches('/'))), false);
-        } else if let Some((place, _)) = line
-            .strip_prefix("    ")
-            .and_then(|it| it.trim_start().split_once(": "))
+        } else if let Some((place, _)) = line.strip_prefix("    ").and_then(|it| it.trim_start().split_once(": "))
             && place.contains(".go:")
         {
             self.logged = Some(shortened(line));
@@ -84,20 +67,11 @@ impl Output {
     /// Takes a line. Returns the tests about which no more can come. `folder` has the student's files.
     pub(super) fn add(&mut self, line: &str, folder: &str) -> Vec<Printed> {
         // A debug line without an end can stand before a mark. A subtest counts as a part of its test.
-        let after = |mark: &str| {
-            line.split_once(mark)?
-                .1
-                .split_whitespace()
-                .next()
-                .filter(|it| !it.contains('/'))
-        };
+        let after = |mark: &str| line.split_once(mark)?.1.split_whitespace().next().filter(|it| !it.contains('/'));
         if let Some(name) = after("=== RUN ").or_else(|| after("=== CONT ")) {
             let ended = self.open.extract_if(.., |test| test.has_passed.is_some()).collect();
             let continued = self.open.extract_if(.., |test| test.name == name).next();
-            self.open.push(continued.unwrap_or_else(|| Printed {
-                name: name.to_owned(),
-                ..Printed::default()
-            }));
+            self.open.push(continued.unwrap_or_else(|| Printed { name: name.to_owned(), ..Printed::default() }));
             return ended;
         }
         let failed = after("--- FAIL: ");
@@ -143,19 +117,13 @@ mod tests {
     #[test]
     fn each_kind_of_red_test_has_its_reason() {
         for (lines, reason) in [
-            (
-                "    a_test.go:7: no leader\nnoise--- FAIL: B (1s)",
-                "a_test.go:7: no leader",
-            ),
+            ("    a_test.go:7: no leader\nnoise--- FAIL: B (1s)", "a_test.go:7: no leader"),
             (
                 "Fatal: no leader\n        /lab/test.go:1\n/lab/a_test.go:3\n--- FAIL: B (1s)",
                 "Fatal: no leader (a_test.go:3)",
             ),
             ("12:00:00 apply error: entry 3\nnoise", "apply error: entry 3"),
-            (
-                "--- PASS: B (1s)\npanic: oh\n\t/go/x.go:1 +0x1\n\t/lab/raft.go:9 +0x2",
-                "panic: oh (raft.go:9)",
-            ),
+            ("--- PASS: B (1s)\npanic: oh\n\t/go/x.go:1 +0x1\n\t/lab/raft.go:9 +0x2", "panic: oh (raft.go:9)"),
             ("last words", "last words"),
             ("", "exit status 1"),
             ("noise\nexit status 3", "exit status 3"),

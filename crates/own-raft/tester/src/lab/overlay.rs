@@ -38,9 +38,7 @@ impl Layout {
             (raft.join("raft.go").is_file() && source.join("labrpc/labrpc.go").is_file())
                 .then_some(Layout { raft, source })
         };
-        let found = [".", "raft1", "raft", "src/raft1", "src/raft"]
-            .into_iter()
-            .find_map(layout);
+        let found = [".", "raft1", "raft", "src/raft1", "src/raft"].into_iter().find_map(layout);
         found.ok_or_else(|| format!(
             "there is no Raft lab in this folder. Go to src, which has the folder labrpc, and raft1 or raft with your raft.go. {KNOWN}"
         ))
@@ -61,10 +59,7 @@ impl Layout {
             Ok::<_, String>(path)
         };
         let mut copies = Map::new();
-        for (number, (path, code)) in (self.tapped_nodes(sockets)?.into_iter())
-            .chain([network])
-            .chain(tap)
-            .enumerate()
+        for (number, (path, code)) in (self.tapped_nodes(sockets)?.into_iter()).chain([network]).chain(tap).enumerate()
         {
             // The directive makes the compiler's errors name the student's file.
             let directive = format!("//line {}:1\n", path.display());
@@ -92,16 +87,9 @@ impl Layout {
         let (mut files, tester) = (go_files(&self.raft)?, self.source.join("tester1"));
         let import = files.iter().find_map(|(_, code)| hooks::import_of_network(code));
         require(hooks::MAKE, &mut files, &self.raft)?;
-        let is_tester = |path: &Path| {
-            ["config.go", "config_test.go", "server.go"]
-                .iter()
-                .any(|name| path.ends_with(name))
-        };
-        require(
-            hooks::APPLY,
-            files.iter_mut().filter(|(path, _)| is_tester(path)),
-            &self.raft,
-        )?;
+        let is_tester =
+            |path: &Path| ["config.go", "config_test.go", "server.go"].iter().any(|name| path.ends_with(name));
+        require(hooks::APPLY, files.iter_mut().filter(|(path, _)| is_tester(path)), &self.raft)?;
         for folder in [&tester, &tester.join("sockrpc")].into_iter().filter(|it| it.is_dir()) {
             files.extend(go_files(folder)?);
         }
@@ -130,11 +118,7 @@ impl Layout {
         // Go refuses relative imports inside of GOPATH.
         let is_relative =
             read(&self.raft.join("raft.go")).is_ok_and(|code| String::from_utf8_lossy(&code).contains("\"../"));
-        let root = self
-            .source
-            .parent()
-            .filter(|_| !is_relative)
-            .map(|root| ("GOPATH", root));
+        let root = self.source.parent().filter(|_| !is_relative).map(|root| ("GOPATH", root));
         root.into_iter().chain([("GO111MODULE", Path::new("off"))]).collect()
     }
 }

@@ -117,10 +117,7 @@ impl Recording {
             false => (self.faults.remove(&text), "heal"),
         };
         if has_changed {
-            self.push(Item::Record(Box::new(Record {
-                text: Some(text),
-                ..Record::new(self.now_us, "", kind)
-            })));
+            self.push(Item::Record(Box::new(Record { text: Some(text), ..Record::new(self.now_us, "", kind) })));
         }
     }
 
@@ -135,11 +132,7 @@ impl Recording {
         if life.replace(line.life).is_some() {
             self.crash(line.node);
         }
-        self.push(Item::Record(Box::new(Record::new(
-            self.now_us,
-            &name(line.node),
-            "start",
-        ))));
+        self.push(Item::Record(Box::new(Record::new(self.now_us, &name(line.node), "start"))));
     }
 
     /// Adds what a node does. Returns `None` if the line has no effect.
@@ -192,12 +185,7 @@ impl Recording {
             "stacks" => drop(self.stacks.insert(node, (self.now_us, line.text))),
             "stuck" => {
                 let (since_us, method) = (self.now_us.saturating_sub(line.waited), line.method);
-                self.stuck.entry(node).or_insert(OpenCall {
-                    node,
-                    since_us,
-                    method,
-                    request: None,
-                });
+                self.stuck.entry(node).or_insert(OpenCall { node, since_us, method, request: None });
             }
             "unstuck" => drop(self.stuck.remove(&node)),
             "reply" => {
@@ -205,9 +193,7 @@ impl Recording {
                 let original = Some(format!("reply {}", shortened(&body)));
                 let rpc = match fields.recognise(&body) {
                     answer @ Rpc::Answer { .. } => answer,
-                    _ => Rpc::Other {
-                        may_have_entries: false,
-                    },
+                    _ => Rpc::Other { may_have_entries: false },
                 };
                 self.send(
                     line.call,
@@ -224,21 +210,9 @@ impl Recording {
             }
             "handle" => {
                 let position = incoming?.0;
-                if let Item::Sent(Sent {
-                    original: request @ Some(text),
-                    ..
-                }) = &self.transcript[position].1
-                {
+                if let Item::Sent(Sent { original: request @ Some(text), .. }) = &self.transcript[position].1 {
                     let (since_us, method) = (self.now_us, text.split(' ').next()?.to_owned());
-                    self.handlers.insert(
-                        line.call,
-                        OpenCall {
-                            node,
-                            since_us,
-                            method,
-                            request: request.clone(),
-                        },
-                    );
+                    self.handlers.insert(line.call, OpenCall { node, since_us, method, request: request.clone() });
                 }
                 self.push(Item::Delivered(position));
             }
@@ -261,27 +235,12 @@ fn disconnected(node: usize) -> String {
 
 /// Returns what a node says in a line, if it is of such a kind.
 fn word(line: &Tapped) -> Option<Word> {
-    let Tapped {
-        index,
-        term,
-        state,
-        on: leads,
-        ..
-    } = *line;
+    let Tapped { index, term, state, on: leads, .. } = *line;
     Some(match line.kind.as_str() {
         "state" => Word::State { term, leads },
-        "command" => Word::Start {
-            command: line.body.clone(),
-            index,
-            term,
-            leads,
-        },
+        "command" => Word::Start { command: line.body.clone(), index, term, leads },
         "snapshot" => Word::Snapshot(index.try_into().ok()?),
-        "save" => Word::Saved {
-            state,
-            snapshot: line.snapshot.try_into().ok(),
-            place: line.text.clone(),
-        },
+        "save" => Word::Saved { state, snapshot: line.snapshot.try_into().ok(), place: line.text.clone() },
         _ => return None,
     })
 }
@@ -300,9 +259,7 @@ fn request(method: &str, mut body: Map<String, Value>, fields: &Fields) -> Rpc {
     body.insert("type".to_owned(), method.into());
     match fields.recognise(&body) {
         request @ (Rpc::RequestVote { .. } | Rpc::Append(_)) => request,
-        _ => Rpc::Other {
-            may_have_entries: !method.to_lowercase().contains("vote"),
-        },
+        _ => Rpc::Other { may_have_entries: !method.to_lowercase().contains("vote") },
     }
 }
 
@@ -312,19 +269,13 @@ fn applied(node: usize, body: &Map<String, Value>) -> Option<Applied> {
     let (index, command) = if is_set("SnapshotValid") {
         ("SnapshotIndex", None)
     } else {
-        (
-            "CommandIndex",
-            Some(body.get("Command").filter(|_| is_set("CommandValid"))?.clone()),
-        )
+        ("CommandIndex", Some(body.get("Command").filter(|_| is_set("CommandValid"))?.clone()))
     };
     Some(Applied {
         node,
         index: body.get(index)?.as_u64()?,
         command,
-        snapshot_term: body
-            .get("SnapshotTerm")
-            .and_then(Value::as_u64)
-            .filter(|term| *term > 0),
+        snapshot_term: body.get("SnapshotTerm").and_then(Value::as_u64).filter(|term| *term > 0),
         is_empty: is_set("SnapshotValid") && body.get("Snapshot").is_some_and(Value::is_array),
         original: format!("ApplyMsg {}", shortened(body)),
     })

@@ -32,10 +32,7 @@ impl Frame {
     /// Returns the name of the function or the method, such as `ticker`.
     fn short_name(&self) -> &str {
         let name = self.function.rsplit('/').next().unwrap_or_default();
-        let name = name
-            .split_once(").")
-            .or(name.split_once('.'))
-            .map_or(name, |(_, name)| name);
+        let name = name.split_once(").").or(name.split_once('.')).map_or(name, |(_, name)| name);
         name.split(['.', '(', '+']).next().unwrap_or_default()
     }
 }
@@ -62,11 +59,7 @@ enum Wait {
 /// Reads the stacks of a profile of goroutines, as `tap_node.go` records it.
 pub(super) fn of_profile(text: &str) -> Vec<Stack> {
     let frame = |line: &str| {
-        let mut parts = line
-            .strip_prefix("#\t")?
-            .split('\t')
-            .filter(|part| !part.is_empty())
-            .skip(1);
+        let mut parts = line.strip_prefix("#\t")?.split('\t').filter(|part| !part.is_empty()).skip(1);
         let function = parts.next()?;
         Frame::at(parts.next()?, function)
     };
@@ -108,17 +101,10 @@ impl Sources {
     /// Returns the place of a frame, with its line of code.
     pub(super) fn quote(&self, frame: &Frame) -> String {
         let is_inside = Path::new(&frame.path).starts_with(&self.0) && Path::new(&frame.path).is_file();
-        let file = is_inside
-            .then(|| fs::read(&frame.path).ok())
-            .flatten()
-            .unwrap_or_default();
+        let file = is_inside.then(|| fs::read(&frame.path).ok()).flatten().unwrap_or_default();
         let file = String::from_utf8_lossy(&file);
         match file.lines().nth(frame.line.wrapping_sub(1)) {
-            Some(code) => format!(
-                "{}: {}",
-                self.place(frame),
-                String::from_iter(code.trim().chars().take(CODE_MAX))
-            ),
+            Some(code) => format!("{}: {}", self.place(frame), String::from_iter(code.trim().chars().take(CODE_MAX))),
             None => self.place(frame),
         }
     }
@@ -142,10 +128,7 @@ impl Sources {
                 _ => Wait::Other,
             };
             match groups.iter_mut().find(|(_, known, _)| {
-                known
-                    .iter()
-                    .map(|it| (&it.path, it.line))
-                    .eq(own.iter().map(|it| (&it.path, it.line)))
+                known.iter().map(|it| (&it.path, it.line)).eq(own.iter().map(|it| (&it.path, it.line)))
             }) {
                 Some((.., count)) => *count += stack.count,
                 None => groups.push((wait, own, stack.count)),

@@ -83,11 +83,7 @@ fn attempt(session: &mut Session<'_>) -> Result<Attempt, Problem> {
     answer(session, key)?;
     session.clients.ask(node, key, Request::Read);
     let read = answer(session, key)?;
-    Ok(if read.is_ok {
-        Attempt::Served
-    } else {
-        Attempt::Failed(read)
-    })
+    Ok(if read.is_ok { Attempt::Served } else { Attempt::Failed(read) })
 }
 
 /// Waits until the open call on this register is answered or times out, and returns it.

@@ -34,12 +34,7 @@ fn has_entries(sent: &Sent) -> bool {
 /// Returns the term of an answer that agrees.
 fn agrees_in(sent: &Sent) -> Option<u64> {
     match sent.rpc {
-        Rpc::Answer {
-            term,
-            is_ok: true,
-            is_pre_vote: false,
-            ..
-        } => Some(term),
+        Rpc::Answer { term, is_ok: true, is_pre_vote: false, .. } => Some(term),
         _ => None,
     }
 }
@@ -104,19 +99,12 @@ impl Stage<'_, '_> {
     pub(super) fn one_vote(&mut self, action: Action) -> Result<(), Problem> {
         let (leader, old) = (self.leader, term_of(self.session));
         let often = if action == Action::Repeat { ", twice" } else { "" };
-        let text = format!(
-            "{} is cut off, and each candidate receives only one vote{often}",
-            name(leader)
-        );
+        let text = format!("{} is cut off, and each candidate receives only one vote{often}", name(leader));
         // Whether the latest request of each candidate still lacks its vote, with its term.
         let mut waiting = HashMap::new();
         let since = self.begin(&text, move |sent| match sent.rpc {
             _ if touches(sent, leader) => Action::Drop,
-            Rpc::RequestVote {
-                term,
-                is_pre_vote: false,
-                ..
-            } => {
+            Rpc::RequestVote { term, is_pre_vote: false, .. } => {
                 let known = waiting.entry(sent.from).or_insert((term, true));
                 if known.0 < term {
                     *known = (term, true);
@@ -143,13 +131,10 @@ impl Stage<'_, '_> {
 
     pub(super) fn late_append(&mut self) -> Result<(), Problem> {
         let (leader, term, mut held) = (self.leader, term_of(self.session), HashSet::new());
-        self.begin(
-            &format!("one append of {} to each follower waits", name(leader)),
-            move |sent| {
-                let is_first = sent.from == leader && has_entries(sent) && held.insert(sent.to);
-                if is_first { Action::Hold } else { Action::Pass }
-            },
-        );
+        self.begin(&format!("one append of {} to each follower waits", name(leader)), move |sent| {
+            let is_first = sent.from == leader && has_entries(sent) && held.insert(sent.to);
+            if is_first { Action::Hold } else { Action::Pass }
+        });
         // The first writes can be in the appends that wait.
         for _ in 0..2 {
             self.write_new_registers()?;
@@ -167,18 +152,12 @@ impl Stage<'_, '_> {
         let (leader, nodes) = (self.leader, self.session.options.nodes);
         let (heir, absent) = ((leader + 1) % nodes, (leader + 2) % nodes);
         let text = format!("the entries of {} reach only {}", name(leader), name(heir));
-        let since = self.begin(&text, move |sent| {
-            drop_if(is_request_for_vote(sent) || has_entries(sent) && sent.to != heir)
-        });
+        let since =
+            self.begin(&text, move |sent| drop_if(is_request_for_vote(sent) || has_entries(sent) && sent.to != heir));
         self.session.clients.write_new_register(leader);
         self.until(|session| {
-            let after = since
-                .sent(session)
-                .skip_while(|sent| sent.to != heir || !has_entries(sent));
-            after
-                .filter(|sent| sent.from == heir && agrees_in(sent).is_some())
-                .count()
-                > 1
+            let after = since.sent(session).skip_while(|sent| sent.to != heir || !has_entries(sent));
+            after.filter(|sent| sent.from == heir && agrees_in(sent).is_some()).count() > 1
         })?;
         self.elect(heir, Some(absent))?;
         // The heir needs some rounds to copy its entries, and to tell its commit index.
@@ -192,16 +171,13 @@ impl Stage<'_, '_> {
         let (deposed, old) = (self.leader, term_of(self.session));
         let text = format!("{} is cut off, and takes writes that it cannot commit", name(deposed));
         self.begin(&text, move |sent| drop_if(touches(sent, deposed)));
-        let mut keys: Vec<usize> = (0..TAIL)
-            .map(|_| self.session.clients.write_new_register(deposed))
-            .collect();
+        let mut keys: Vec<usize> = (0..TAIL).map(|_| self.session.clients.write_new_register(deposed)).collect();
         self.until(|session| term_of(session) > old)?;
         keys.extend(self.write_new_registers()?);
 
         let text = format!("{} receives only appends without entries", name(deposed));
-        let since = self.begin(&text, move |sent| {
-            drop_if(sent.from == deposed || sent.to == deposed && has_entries(sent))
-        });
+        let since =
+            self.begin(&text, move |sent| drop_if(sent.from == deposed || sent.to == deposed && has_entries(sent)));
         // A leader can repeat its entries many times between two heartbeats. Only these arrive, and only the first ends the old term.
         let is_heartbeat = |sent: &Sent| sent.to == deposed && append_in(sent).is_some() && !has_entries(sent);
         let (began_us, most_us) = (since.at_us, HEARTBEATS_WITHIN.as_micros() as u64);
@@ -209,10 +185,7 @@ impl Stage<'_, '_> {
 
         // A third leader must search for the last common entry, and can send a batch that ends before it.
         let term = term_of(self.session);
-        let text = format!(
-            "the leader's appends are lost, and the next leader repairs the log of {}",
-            name(deposed)
-        );
+        let text = format!("the leader's appends are lost, and the next leader repairs the log of {}", name(deposed));
         self.begin(&text, move |sent| {
             drop_if(
                 append_in(sent).is_some_and(|it| it.term <= term) || sent.from == deposed && is_request_for_vote(sent),
@@ -224,8 +197,7 @@ impl Stage<'_, '_> {
         // Only a leader's answers show what it has applied.
         self.elect(deposed, None)?;
         self.write_new_registers()?;
-        keys.iter()
-            .for_each(|key| self.session.clients.ask(deposed, *key, Request::Read));
+        keys.iter().for_each(|key| self.session.clients.ask(deposed, *key, Request::Read));
         self.until(|session| !session.clients.has_errands())
     }
 
@@ -234,10 +206,7 @@ impl Stage<'_, '_> {
         self.level_logs()?;
         let deposed = self.leader;
         let old = term_of(self.session);
-        let text = format!(
-            "{} is cut off, and takes more writes than the next leader",
-            name(deposed)
-        );
+        let text = format!("{} is cut off, and takes more writes than the next leader", name(deposed));
         self.begin(&text, move |sent| drop_if(touches(sent, deposed)));
         for _ in 0..LONG_TAIL {
             self.session.clients.write_new_register(deposed);
@@ -263,12 +232,8 @@ impl Stage<'_, '_> {
         let refusals_wanted = 2 * (self.session.options.nodes - 1);
         let is_refusal = |sent: &&Sent| sent.to == deposed && matches!(sent.rpc, Rpc::Answer { is_ok: false, .. });
         self.until(|session| {
-            let election = since
-                .sent(session)
-                .skip_while(|sent| sent.from != deposed || !is_request_for_vote(sent));
-            let has_won = session
-                .leader
-                .is_some_and(|(term, leader)| term > old && leader == deposed);
+            let election = since.sent(session).skip_while(|sent| sent.from != deposed || !is_request_for_vote(sent));
+            let has_won = session.leader.is_some_and(|(term, leader)| term > old && leader == deposed);
             has_won || election.filter(is_refusal).count() >= refusals_wanted
         })
     }
@@ -291,30 +256,22 @@ impl Stage<'_, '_> {
 
     /// Lets only one node lead, and waits until it does.
     fn elect(&mut self, heir: usize, absent: Option<usize>) -> Result<(), Problem> {
-        let cut = absent
-            .map(|node| format!("{} is cut off, and ", name(node)))
-            .unwrap_or_default();
+        let cut = absent.map(|node| format!("{} is cut off, and ", name(node))).unwrap_or_default();
         let mut has_asked = false;
-        self.begin(
-            &format!("{cut}only {} can ask for votes and send entries", name(heir)),
-            move |sent| {
-                has_asked |= sent.from == heir && is_request_for_vote(sent);
-                // Heartbeats keep the others in their term until the heir asks. Otherwise they may stay ahead of it for many terms.
-                let is_stopped = has_asked || sent.to == heir || has_entries(sent);
-                let is_rival =
-                    sent.from != heir && (is_request_for_vote(sent) || append_in(sent).is_some() && is_stopped);
-                drop_if(is_rival || absent.is_some_and(|node| touches(sent, node)))
-            },
-        );
+        self.begin(&format!("{cut}only {} can ask for votes and send entries", name(heir)), move |sent| {
+            has_asked |= sent.from == heir && is_request_for_vote(sent);
+            // Heartbeats keep the others in their term until the heir asks. Otherwise they may stay ahead of it for many terms.
+            let is_stopped = has_asked || sent.to == heir || has_entries(sent);
+            let is_rival = sent.from != heir && (is_request_for_vote(sent) || append_in(sent).is_some() && is_stopped);
+            drop_if(is_rival || absent.is_some_and(|node| touches(sent, node)))
+        });
         self.until(|session| session.leader.is_some_and(|(_, leader)| leader == heir))
     }
 
     /// Writes some new registers at the leader, and waits for the answers. Returns their keys.
     fn write_new_registers(&mut self) -> Result<Vec<usize>, Problem> {
         let leader = self.session.leader.map_or(self.leader, |(_, leader)| leader);
-        let keys = (0..TAIL)
-            .map(|_| self.session.clients.write_new_register(leader))
-            .collect();
+        let keys = (0..TAIL).map(|_| self.session.clients.write_new_register(leader)).collect();
         self.until(|session| !session.clients.has_errands())?;
         Ok(keys)
     }

@@ -23,13 +23,8 @@ impl<'a> Candidacy<'a> {
 
     /// Returns the votes of others that have reached it, one for each voter.
     fn votes(&self) -> Vec<&'a Exchange<'a>> {
-        let granted = self
-            .requests
-            .iter()
-            .filter(|it| it.is_accepted() && it.returned_us.is_some());
-        BTreeMap::from_iter(granted.map(|it| (it.request.to, *it)))
-            .into_values()
-            .collect()
+        let granted = self.requests.iter().filter(|it| it.is_accepted() && it.returned_us.is_some());
+        BTreeMap::from_iter(granted.map(|it| (it.request.to, *it))).into_values().collect()
     }
 
     fn lead(&self, text: String) -> Lead {
@@ -45,9 +40,7 @@ fn candidacies<'a>(phase: &Phase<'a>, first_term: u64) -> Vec<Candidacy<'a>> {
             all.entry((term, exchange.request.from)).or_default().push(exchange);
         }
     }
-    all.into_iter()
-        .map(|((term, node), requests)| Candidacy { node, term, requests })
-        .collect()
+    all.into_iter().map(|((term, node), requests)| Candidacy { node, term, requests }).collect()
 }
 
 /// Returns why no node leads a term from `first_term` on.
@@ -59,11 +52,7 @@ pub(super) fn without_leader(phase: &Phase<'_>, first_term: u64) -> Option<Lead>
     let ends = phase.log_ends();
     let is_best = |node: usize| phase.connected.iter().all(|other| ends[*other] <= ends[node]);
     let best = *phase.connected.iter().find(|node| is_best(**node))?;
-    let latest_us = all
-        .iter()
-        .filter_map(|it| Some(it.requests.last()?.at_us))
-        .max()
-        .unwrap_or(phase.since_us);
+    let latest_us = all.iter().filter_map(|it| Some(it.requests.last()?.at_us)).max().unwrap_or(phase.since_us);
     if let Some(lead) = wins_in_vain(phase, &all) {
         return Some(lead);
     }
@@ -73,28 +62,16 @@ pub(super) fn without_leader(phase: &Phase<'_>, first_term: u64) -> Option<Lead>
             duration(phase.age(latest_us)),
             name(best)
         );
-        let last = phase
-            .so_far
-            .iter()
-            .rfind(|it| it.request.from == best || it.request.to == best && it.arrived_us.is_some());
+        let last =
+            phase.so_far.iter().rfind(|it| it.request.from == best || it.request.to == best && it.arrived_us.is_some());
         return Some(Lead::at(best, latest_us, text).with(last.map(Exchange::quote)));
     }
     // The very last candidacy may not have its replies yet.
     let is_over = |it: &&Candidacy<'_>| !phase.is_long() || phase.age(it.at_us()) >= TIMER_US_MIN;
-    let is_recent = |it: &&Candidacy<'_>| {
-        it.requests
-            .last()
-            .is_some_and(|last| phase.age(last.at_us) < 6 * OVERDUE_US)
-    };
-    let Some(hopeful) = all
-        .iter()
-        .filter(is_over)
-        .filter(is_recent)
-        .rfind(|it| is_best(it.node))
-    else {
-        let refusal = phase
-            .exchanges()
-            .rfind(|it| it.vote_term().is_some() && it.request.to == best && it.is_refused())?;
+    let is_recent = |it: &&Candidacy<'_>| it.requests.last().is_some_and(|last| phase.age(last.at_us) < 6 * OVERDUE_US);
+    let Some(hopeful) = all.iter().filter(is_over).filter(is_recent).rfind(|it| is_best(it.node)) else {
+        let refusal =
+            phase.exchanges().rfind(|it| it.vote_term().is_some() && it.request.to == best && it.is_refused())?;
         let text = format!(
             "The right node starts no election. {best} rightly refuses its vote to {}, whose log is behind. {best} could win, but never asks. A refused vote must not restart its timer.",
             name(refusal.request.from),
@@ -109,14 +86,10 @@ pub(super) fn without_leader(phase: &Phase<'_>, first_term: u64) -> Option<Lead>
 fn wins_in_vain(phase: &Phase<'_>, all: &[Candidacy<'_>]) -> Option<Lead> {
     let won = Vec::from_iter(all.iter().filter(|it| phase.is_majority(it.votes().len() + 1)));
     // A single winner may have heard of a later term first.
-    let winner = won
-        .last()
-        .filter(|it| won.len() > 1 || all.last().is_some_and(|last| last.term == it.term))?;
+    let winner = won.last().filter(|it| won.len() > 1 || all.last().is_some_and(|last| last.term == it.term))?;
     let (votes, node) = (winner.votes(), name(winner.node));
     let decided_us = votes.iter().filter_map(|it| it.returned_us).max()?;
-    let stood_again = all
-        .iter()
-        .any(|it| it.node == winner.node && it.term > winner.term && it.at_us() < decided_us);
+    let stood_again = all.iter().any(|it| it.node == winner.node && it.term > winner.term && it.at_us() < decided_us);
     let (count, nodes, term) = (votes.len() + 1, phase.nodes, winner.term);
     let text = if stood_again {
         format!(
@@ -135,13 +108,8 @@ fn wins_in_vain(phase: &Phase<'_>, all: &[Candidacy<'_>]) -> Option<Lead> {
 /// Says why a candidate with the best log gets too few votes.
 fn loses(phase: &Phase<'_>, hopeful: &Candidacy<'_>, all: &[Candidacy<'_>]) -> Lead {
     let (node, term) = (name(hopeful.node), hopeful.term);
-    let asked = BTreeSet::from_iter(
-        hopeful
-            .requests
-            .iter()
-            .map(|it| it.request.to)
-            .filter(|to| phase.connected.contains(to)),
-    );
+    let asked =
+        BTreeSet::from_iter(hopeful.requests.iter().map(|it| it.request.to).filter(|to| phase.connected.contains(to)));
     if !phase.is_majority(asked.len() + 1) {
         let text = format!(
             "Nobody wins: {node} asks too few of the connected nodes in term {term}. It must ask all at once, and wait for none."
@@ -150,11 +118,7 @@ fn loses(phase: &Phase<'_>, hopeful: &Candidacy<'_>, all: &[Candidacy<'_>]) -> L
     }
     let has_voted = |voter: usize, term: u64| {
         let is_given = |it: &&Exchange<'_>| it.request.from == voter || it.request.to == voter && it.is_accepted();
-        phase
-            .so_far
-            .iter()
-            .filter(|it| it.vote_term() == Some(term))
-            .any(|it| is_given(&it))
+        phase.so_far.iter().filter(|it| it.vote_term() == Some(term)).any(|it| is_given(&it))
     };
     let mut refusals = hopeful.requests.iter().filter(|it| it.is_refused());
     let is_free = |it: &&&Exchange<'_>| it.answer() <= Some((term, false)) && !has_voted(it.request.to, term);
@@ -165,10 +129,7 @@ fn loses(phase: &Phase<'_>, hopeful: &Candidacy<'_>, all: &[Candidacy<'_>]) -> L
         );
         return Lead::at(refusal.request.to, refusal.at_us, text).with([refusal.quote()]);
     }
-    let ties = all
-        .chunk_by(|one, other| one.term == other.term)
-        .filter(|same| same.len() > 1)
-        .count();
+    let ties = all.chunk_by(|one, other| one.term == other.term).filter(|same| same.len() > 1).count();
     let is_repeated = hopeful.requests.len() > ATTEMPTS_MIN * phase.nodes;
     let text = if is_repeated {
         format!("Nobody wins: {node} asks for votes in term {term} again and again. Each election needs a new term.")
@@ -177,15 +138,9 @@ fn loses(phase: &Phase<'_>, hopeful: &Candidacy<'_>, all: &[Candidacy<'_>]) -> L
             "Nobody wins: in {ties} terms, several nodes start an election at once. Each timer needs a new random length, from a wide range."
         )
     } else {
-        format!(
-            "Nobody wins: {node} has only {} of {} votes in term {term}.",
-            hopeful.votes().len() + 1,
-            phase.nodes
-        )
+        format!("Nobody wins: {node} has only {} of {} votes in term {term}.", hopeful.votes().len() + 1, phase.nodes)
     };
-    hopeful
-        .lead(text)
-        .with([refusals.next().unwrap_or(&hopeful.requests[0]).quote()])
+    hopeful.lead(text).with([refusals.next().unwrap_or(&hopeful.requests[0]).quote()])
 }
 
 /// Finds a leader that goes on although a reply has told it of a later term.
@@ -193,10 +148,7 @@ pub(super) fn clings(phase: &Phase<'_>, leader: Leader) -> Option<Lead> {
     let later_term =
         |it: &Exchange<'_>| Some((it.answer()?.0, it.returned_us?)).filter(|(term, _)| *term > leader.term);
     let (told, (term, told_us)) = phase.appends(leader).find_map(|it| Some((it, later_term(it)?)))?;
-    phase
-        .appends(leader)
-        .next_back()
-        .filter(|last| last.at_us >= told_us + OVERDUE_US)?;
+    phase.appends(leader).next_back().filter(|last| last.at_us >= told_us + OVERDUE_US)?;
     let text = format!(
         "An old leader stays: {} goes on in term {}, although a reply has told it of term {term}. Any message with a higher term makes a node a follower.",
         name(leader.node),
@@ -248,10 +200,7 @@ impl Overthrow<'_> {
         };
         let absent = (0..phase.nodes).find(|node| !phase.connected.contains(node) && !self.is_too_early());
         let hint = absent.map(|node| {
-            format!(
-                "A call to the absent {} can take seconds, so no heartbeat may wait for it.",
-                name(node)
-            )
+            format!("A call to the absent {} can take seconds, so no heartbeat may wait for it.", name(node))
         });
         let text = format!(
             "No leader stays: {leaders} are elected one after another, without a crash or a change of the links in between. {cause}"
@@ -289,12 +238,7 @@ fn overthrows<'a>(phase: &Phase<'a>) -> (usize, Vec<Overthrow<'a>>) {
                 let is_heeded = |message: &&Exchange<'_>| {
                     message.reply.is_some() && message.answer().is_none_or(|(term, _)| term <= leader.term)
                 };
-                let messages = heard
-                    .get(&exchange.request.from)
-                    .into_iter()
-                    .flatten()
-                    .copied()
-                    .filter(is_heeded);
+                let messages = heard.get(&exchange.request.from).into_iter().flatten().copied().filter(is_heeded);
                 let before = messages.filter_map(|it| Some((it, exchange.at_us.checked_sub(it.arrived_us?)?)));
                 all.push(Overthrow {
                     leader,

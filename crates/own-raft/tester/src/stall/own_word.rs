@@ -21,10 +21,7 @@ fn last_states<'a>(phase: &Phase<'a>) -> BTreeMap<usize, (u64, u64, bool, &'a Wo
 /// Finds a node that says that it leads a term in which no majority has voted for it.
 pub(super) fn leads_without_votes(phase: &Phase<'_>) -> Option<Lead> {
     // Without a vote that could be read, the fields may have other names.
-    phase
-        .so_far
-        .iter()
-        .find(|it| it.vote_term().is_some() && it.answer().is_some())?;
+    phase.so_far.iter().find(|it| it.vote_term().is_some() && it.answer().is_some())?;
     last_states(phase).into_iter().find_map(|(node, (at_us, term, leads, word))| {
         let votes = phase.so_far.iter().filter(|it| it.request.from == node && it.vote_term() == Some(term) && it.is_accepted());
         let count = BTreeSet::from_iter(votes.map(|it| it.request.to)).len() + 1;
@@ -52,11 +49,7 @@ pub(super) fn contradicts(phase: &Phase<'_>, leader: Leader) -> Option<Lead> {
     let (last, term) = (phase.appends(leader).next_back()?, leader.term);
     let is_in_office =
         |at_us: u64| (leader.since_us + SETTLED_US..last.at_us.saturating_sub(SETTLED_US)).contains(&at_us);
-    let own = || {
-        phase
-            .words()
-            .filter(|(at_us, node, _)| *node == leader.node && is_in_office(*at_us))
-    };
+    let own = || phase.words().filter(|(at_us, node, _)| *node == leader.node && is_in_office(*at_us));
     for method in ["GetState", "Start"] {
         let results = Vec::from_iter(own().filter_map(|(at_us, _, word)| match (method, word) {
             ("GetState", Word::State { leads, .. }) | ("Start", Word::Start { leads, .. }) => {
@@ -64,9 +57,8 @@ pub(super) fn contradicts(phase: &Phase<'_>, leader: Leader) -> Option<Lead> {
             }
             _ => None,
         }));
-        if let Some((at_us, _, word)) = results
-            .last()
-            .filter(|_| results.len() >= ATTEMPTS_MIN && results.iter().all(|(_, leads, _)| !leads))
+        if let Some((at_us, _, word)) =
+            results.last().filter(|_| results.len() >= ATTEMPTS_MIN && results.iter().all(|(_, leads, _)| !leads))
         {
             let text = format!(
                 "The tester finds no leader: {} sends appends in term {term}, but its {method} says that it does not lead.",

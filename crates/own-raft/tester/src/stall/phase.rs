@@ -35,11 +35,7 @@ impl<'a> Exchange<'a> {
     /// Returns the term of a request for a vote. A pre-vote is none.
     pub(super) fn vote_term(&self) -> Option<u64> {
         match self.request.rpc {
-            Rpc::RequestVote {
-                term,
-                is_pre_vote: false,
-                ..
-            } => Some(term),
+            Rpc::RequestVote { term, is_pre_vote: false, .. } => Some(term),
             _ => None,
         }
     }
@@ -162,10 +158,7 @@ impl<'a> Phase<'a> {
         end_us: u64,
     ) -> Phase<'a> {
         let first = transcript.iter().rposition(|(_, item)| ends_phase(item)).unwrap_or(0);
-        Phase {
-            end_us,
-            ..Phase::between(transcript, exchanges, nodes, connected, (first, transcript.len()))
-        }
+        Phase { end_us, ..Phase::between(transcript, exchanges, nodes, connected, (first, transcript.len())) }
     }
 
     pub(super) fn all(
@@ -176,9 +169,7 @@ impl<'a> Phase<'a> {
     ) -> impl Iterator<Item = Phase<'a>> {
         let starts = (0..transcript.len()).filter(|position| ends_phase(&transcript[*position].1));
         let ends = starts.clone().skip(1).chain([transcript.len()]);
-        starts
-            .zip(ends)
-            .map(move |ends| Phase::between(transcript, exchanges, nodes, connected, ends))
+        starts.zip(ends).map(move |ends| Phase::between(transcript, exchanges, nodes, connected, ends))
     }
 
     fn between(
@@ -225,27 +216,18 @@ impl<'a> Phase<'a> {
     /// Returns what connected nodes say in the phase: when, who, and what.
     pub(super) fn words(&self) -> impl DoubleEndedIterator<Item = (u64, usize, &'a Word)> + use<'a> {
         let connected = self.connected;
-        self.transcript[self.first..]
-            .iter()
-            .filter_map(move |(at_us, item)| match item {
-                Item::Said(node, word) if connected.contains(node) => Some((*at_us, *node, &**word)),
-                _ => None,
-            })
+        self.transcript[self.first..].iter().filter_map(move |(at_us, item)| match item {
+            Item::Said(node, word) if connected.contains(node) => Some((*at_us, *node, &**word)),
+            _ => None,
+        })
     }
 
     /// Returns the leaders of the phase, each in a higher term than the one before.
     pub(super) fn leaders(&self) -> Vec<Leader> {
         let mut leaders: Vec<Leader> = Vec::new();
         for exchange in self.exchanges() {
-            if let Some(term) = exchange
-                .led_term
-                .filter(|term| leaders.last().is_none_or(|last| last.term < *term))
-            {
-                leaders.push(Leader {
-                    node: exchange.request.from,
-                    term,
-                    since_us: exchange.at_us,
-                });
+            if let Some(term) = exchange.led_term.filter(|term| leaders.last().is_none_or(|last| last.term < *term)) {
+                leaders.push(Leader { node: exchange.request.from, term, since_us: exchange.at_us });
             }
         }
         leaders
@@ -292,14 +274,8 @@ impl<'a> Phase<'a> {
         let (numbering, mut ends) = (Numbering::of(self.transcript), vec![Position::default(); self.nodes]);
         for exchange in self.so_far {
             let Sent { from, to, .. } = *exchange.request;
-            if let Rpc::RequestVote {
-                last_index, last_term, ..
-            } = exchange.request.rpc
-            {
-                ends[from] = Position {
-                    term: last_term,
-                    index: numbering.index(last_index),
-                };
+            if let Rpc::RequestVote { last_index, last_term, .. } = exchange.request.rpc {
+                ends[from] = Position { term: last_term, index: numbering.index(last_index) };
             } else if let Some(end) = exchange.append().and_then(|append| end_of(append, &numbering)) {
                 ends[from] = end.max(ends[from]);
                 if exchange.is_accepted() && exchange.append().is_some_and(has_entries) {

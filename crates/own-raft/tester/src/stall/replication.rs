@@ -40,11 +40,7 @@ pub(super) fn stops(phase: &Phase<'_>, leader: Leader) -> Option<Lead> {
 pub(super) fn serves_no_write(phase: &Phase<'_>, leader: Leader) -> Option<Lead> {
     let (node, mut appends) = (name(leader.node), phase.appends(leader));
     let (first, last) = (appends.clone().next()?, appends.next_back()?);
-    let is_empty = |it: &Exchange<'_>| {
-        it.append()
-            .and_then(|it| it.entries.as_ref())
-            .is_some_and(Vec::is_empty)
-    };
+    let is_empty = |it: &Exchange<'_>| it.append().and_then(|it| it.entries.as_ref()).is_some_and(Vec::is_empty);
     let sends_no_entry = phase.appends(leader).all(is_empty);
     let text = if sends_no_entry && phase.has_had(has_entries) {
         format!(
@@ -67,14 +63,8 @@ pub(super) fn serves_no_write(phase: &Phase<'_>, leader: Leader) -> Option<Lead>
 /// Finds an append in term 0, which has no leader.
 pub(super) fn lacks_term(phase: &Phase<'_>) -> Option<Lead> {
     // Some programs count their terms from 0.
-    phase
-        .so_far
-        .iter()
-        .find_map(Exchange::vote_term)
-        .filter(|first| *first > 0)?;
-    let sent = phase
-        .exchanges()
-        .find(|it| it.append().is_some_and(|it| it.term == 0))?;
+    phase.so_far.iter().find_map(Exchange::vote_term).filter(|first| *first > 0)?;
+    let sent = phase.exchanges().find(|it| it.append().is_some_and(|it| it.term == 0))?;
     let node = sent.request.from;
     let text = format!(
         "{} sends an append with the term 0, which no leader has. Look at where it fills in the arguments.",
@@ -111,25 +101,15 @@ pub(super) fn sends_too_much(phase: &Phase<'_>, leader: Leader) -> Option<Lead> 
 
 impl<'a, 'b> Office<'a, 'b> {
     fn new(phase: &'b Phase<'a>, leader: Leader) -> Self {
-        Office {
-            phase,
-            leader,
-            numbering: Numbering::of(phase.transcript),
-        }
+        Office { phase, leader, numbering: Numbering::of(phase.transcript) }
     }
 
     fn followers(&self) -> impl Iterator<Item = usize> {
-        self.phase
-            .connected
-            .iter()
-            .copied()
-            .filter(|node| *node != self.leader.node)
+        self.phase.connected.iter().copied().filter(|node| *node != self.leader.node)
     }
 
     fn appends_to(&self, follower: usize) -> impl DoubleEndedIterator<Item = &'a Exchange<'a>> + Clone {
-        self.phase
-            .appends(self.leader)
-            .filter(move |it| it.request.to == follower)
+        self.phase.appends(self.leader).filter(move |it| it.request.to == follower)
     }
 
     /// Returns the appends and the snapshots for a follower.
@@ -184,10 +164,7 @@ impl<'a, 'b> Office<'a, 'b> {
     fn is_refused_by(&self, follower: usize) -> Option<Lead> {
         let answered = self.appends_to(follower).rev().filter(|it| it.answer().is_some());
         let refused = Vec::from_iter(answered.take_while(|it| it.is_refused()));
-        let (last, first) = (
-            refused.first()?,
-            refused.last().filter(|_| refused.len() >= REFUSALS_MIN)?,
-        );
+        let (last, first) = (refused.first()?, refused.last().filter(|_| refused.len() >= REFUSALS_MIN)?);
         let previous = |it: &Exchange<'_>| Some(self.numbering.previous(it.append()?)?.index);
         let recent = Vec::from_iter(refused.iter().take(REFUSALS_MIN).map(|it| previous(it)));
         let (node, leader, count) = (name(follower), name(self.leader.node), refused.len());
@@ -210,9 +187,7 @@ impl<'a, 'b> Office<'a, 'b> {
         let answered = self.messages_to(follower).rev().filter(|it| it.reply.is_some());
         let since_success = Vec::from_iter(answered.take_while(|it| it.is_snapshot() || it.is_refused()));
         let snapshots = Vec::from_iter(since_success.iter().filter(|it| it.is_snapshot()));
-        let first = snapshots
-            .last()
-            .filter(|it| snapshots.len() >= ATTEMPTS_MIN && self.is_overdue(it.at_us))?;
+        let first = snapshots.last().filter(|it| snapshots.len() >= ATTEMPTS_MIN && self.is_overdue(it.at_us))?;
         let text = format!(
             "Replication stops: {} has sent {} snapshots to {}, and no append has succeeded since. Look at nextIndex after a snapshot, and at what the follower keeps of it.",
             name(self.leader.node),
@@ -220,10 +195,7 @@ impl<'a, 'b> Office<'a, 'b> {
             name(follower)
         );
         let refusal = since_success.iter().find(|it| !it.is_snapshot());
-        Some(
-            self.lead(first.at_us, text)
-                .with([snapshots[0]].into_iter().chain(refusal).map(|it| it.quote())),
-        )
+        Some(self.lead(first.at_us, text).with([snapshots[0]].into_iter().chain(refusal).map(|it| it.quote())))
     }
 
     /// Finds a command that the leader has taken, and sent to nobody.
@@ -242,8 +214,7 @@ impl<'a, 'b> Office<'a, 'b> {
             let is_own =
                 |end: Position| end.term == self.leader.term && i64::try_from(end.index).is_ok_and(|end| end >= *index);
             entries.is_none_or(|all| {
-                all.iter()
-                    .any(|entry| entry.command.as_ref().is_none_or(|it| it == command))
+                all.iter().any(|entry| entry.command.as_ref().is_none_or(|it| it == command))
                     || !all.is_empty() && self.end(it).is_some_and(is_own)
             })
         };
@@ -284,10 +255,7 @@ impl<'a, 'b> Office<'a, 'b> {
             it.is_accepted() && it.returned_us.is_some_and(|at_us| at_us + OVERDUE_US <= last.at_us)
         };
         let confirmed = |follower| {
-            let ends = self
-                .appends_to(follower)
-                .filter(is_known)
-                .filter_map(|it| Some((self.end(it)?, it)));
+            let ends = self.appends_to(follower).filter(is_known).filter_map(|it| Some((self.end(it)?, it)));
             ends.rev().max_by_key(|(end, _)| end.index)
         };
         let mut ends = Vec::from_iter(self.followers().filter_map(confirmed));
@@ -295,11 +263,8 @@ impl<'a, 'b> Office<'a, 'b> {
         // The leader has its own copy.
         let (end, deciding) = *ends.iter().rev().nth((self.phase.nodes / 2).checked_sub(1)?)?;
         let commit = self.numbering.index(last.append()?.commit?);
-        let (node, index, count) = (
-            name(self.leader.node),
-            end.index,
-            ends.iter().filter(|(it, _)| it.index >= end.index).count() + 1,
-        );
+        let (node, index, count) =
+            (name(self.leader.node), end.index, ends.iter().filter(|(it, _)| it.index >= end.index).count() + 1);
         let nodes = self.phase.nodes;
         let text = if self.phase.has_had(|append| self.numbering.commit(append) > Some(0)) {
             format!(
@@ -312,17 +277,13 @@ impl<'a, 'b> Office<'a, 'b> {
         };
         // An entry of an earlier term rightly waits for one of this term.
         (commit < index && end.term == self.leader.term).then(|| {
-            self.lead(deciding.returned_us.unwrap_or(deciding.at_us), text)
-                .with([deciding.quote(), last.quote()])
+            self.lead(deciding.returned_us.unwrap_or(deciding.at_us), text).with([deciding.quote(), last.quote()])
         })
     }
 
     fn is_not_applied(&self) -> Option<Lead> {
         // Only a lab tells what is applied.
-        self.phase
-            .transcript
-            .iter()
-            .find(|(_, item)| matches!(item, Item::Said(..) | Item::Applied(_)))?;
+        self.phase.transcript.iter().find(|(_, item)| matches!(item, Item::Said(..) | Item::Applied(_)))?;
         let applied = self.applied();
         let highest = applied.values().copied().max().unwrap_or(0);
         let has_log_indexes = have_log_indexes(self.phase.transcript, &self.numbering);

@@ -45,25 +45,14 @@ impl Translation<'_> {
             original: Some(applied.original.clone()),
             ..Record::new(self.now_us, &name(applied.node), kind)
         };
-        self.records
-            .push(match (applied.command.clone(), applied.snapshot_term) {
-                (command @ Some(_), _) if self.applies_log_indexes => Record {
-                    command,
-                    ..of_kind("apply")
-                },
-                // The checker compares a state only with those of other nodes, and never with a log.
-                (Some(command), _) => Record {
-                    value: Some(command.to_string().into()),
-                    ..of_kind("state")
-                },
-                (None, entry_term @ Some(_)) if self.applies_log_indexes => Record {
-                    entry_term,
-                    ..of_kind("snapshot")
-                },
-                (None, _) => Record {
-                    text: Some(format!("applies a snapshot up to command {}", applied.index)),
-                    ..of_kind("note")
-                },
-            });
+        self.records.push(match (applied.command.clone(), applied.snapshot_term) {
+            (command @ Some(_), _) if self.applies_log_indexes => Record { command, ..of_kind("apply") },
+            // The checker compares a state only with those of other nodes, and never with a log.
+            (Some(command), _) => Record { value: Some(command.to_string().into()), ..of_kind("state") },
+            (None, entry_term @ Some(_)) if self.applies_log_indexes => Record { entry_term, ..of_kind("snapshot") },
+            (None, _) => {
+                Record { text: Some(format!("applies a snapshot up to command {}", applied.index)), ..of_kind("note") }
+            }
+        });
     }
 }

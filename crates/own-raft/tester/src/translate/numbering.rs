@@ -34,9 +34,7 @@ impl Numbering {
             commit_ahead: appends().next().and_then(|first| ahead(first)).unwrap_or(0).clamp(0, 1),
             omits_zero: lowest.is_some_and(|lowest| lowest > 0),
             lacks_previous_terms: !appends().any(|append| append.has_previous_term)
-                && appends()
-                    .zip(appends().skip(1))
-                    .any(|(a, b)| a.previous_index != b.previous_index),
+                && appends().zip(appends().skip(1)).any(|(a, b)| a.previous_index != b.previous_index),
         }
     }
 
@@ -47,10 +45,7 @@ impl Numbering {
     /// Returns the entry before those of an append.
     pub(crate) fn previous(&self, append: &Append) -> Option<Position> {
         let index = self.index(append.previous_index.or(self.omits_zero.then_some(0))?);
-        (!self.lacks_previous_terms).then_some(Position {
-            term: append.previous_term,
-            index,
-        })
+        (!self.lacks_previous_terms).then_some(Position { term: append.previous_term, index })
     }
 
     /// Returns an index that the leader has surely committed.

@@ -54,13 +54,7 @@ impl<'a> Unanswered<'a> {
 
 /// Reports whether an answer can belong to a request.
 fn fits(request: &Sent, answer: &Sent) -> bool {
-    let Rpc::Answer {
-        term,
-        is_ok,
-        is_vote,
-        is_pre_vote,
-    } = answer.rpc
-    else {
+    let Rpc::Answer { term, is_ok, is_vote, is_pre_vote } = answer.rpc else {
         return false;
     };
     if answer.in_reply_to.is_some() && request.msg_id.is_some() {
@@ -70,11 +64,7 @@ fn fits(request: &Sent, answer: &Sent) -> bool {
     let has_term = |asked: u64| asked == term || !is_ok && asked < term;
     match &request.rpc {
         // A pre-vote changes no term, so its answer can have any.
-        Rpc::RequestVote {
-            is_pre_vote: true,
-            term: asked,
-            ..
-        } => is_vote || is_pre_vote || has_term(*asked),
+        Rpc::RequestVote { is_pre_vote: true, term: asked, .. } => is_vote || is_pre_vote || has_term(*asked),
         Rpc::RequestVote { term: asked, .. } => !is_pre_vote && has_term(*asked),
         Rpc::Append(append) => !is_vote && !is_pre_vote && has_term(append.term),
         _ => false,

@@ -5,18 +5,11 @@ use super::*;
 /// Returns a run in which n0 sends two appends with these names for three fields, and n1 relays them.
 fn run([index, term, commit]: [&str; 3]) -> Transcript {
     let line = |from, to, body: &str| format!(r#"{{"src":"n{from}","dest":"n{to}","body":{{"term":1,{body}}}}}"#);
-    let mut lines = vec![
-        line(0, 1, r#""last_log_index":0,"last_log_term":0"#),
-        line(1, 0, r#""granted":true"#),
-    ];
+    let mut lines = vec![line(0, 1, r#""last_log_index":0,"last_log_term":0"#), line(1, 0, r#""granted":true"#)];
     for at in 0..2 {
         let append =
             format!(r#""leader_id":"n0","{index}":{at},"{term}":{at},"{commit}":{at},"entries":[{{"term":1}}]"#);
-        lines.extend([
-            line(0, 1, &append),
-            line(1, 0, r#""success":true"#),
-            line(1, 2, &append),
-        ]);
+        lines.extend([line(0, 1, &append), line(1, 0, r#""success":true"#), line(1, 2, &append)]);
     }
     transcript_of(&lines.join("\n"), &Fields::default())
 }
@@ -33,10 +26,7 @@ fn a_node_that_relays_an_append_does_not_lead() {
 
 #[test]
 fn short_and_mistyped_names_are_read() {
-    for names in [
-        ["prev_index", "prev_term", "commit"],
-        ["PrevLogIdnex", "PrveLogTerm", "CommitIndex"],
-    ] {
+    for names in [["prev_index", "prev_term", "commit"], ["PrevLogIdnex", "PrveLogTerm", "CommitIndex"]] {
         let run = run(names);
         assert_eq!(count(&run, |it| it.kind == "append"), 4);
         assert_eq!((count(&run, |it| it.kind == "commit"), unread(&run)), (2, None));
@@ -47,10 +37,7 @@ fn short_and_mistyped_names_are_read() {
 fn unread_fields_are_named_and_not_taken_as_zero() {
     let run = run(["prev_index", "before", "safe"]);
     let said = unread(&run).unwrap();
-    assert!(
-        said.contains(": prev_log_term, leader_commit.") && said.contains("--fields"),
-        "{said}"
-    );
+    assert!(said.contains(": prev_log_term, leader_commit.") && said.contains("--fields"), "{said}");
     assert_eq!(count(&run, |it| it.kind == "append"), 0);
 }
 
@@ -66,13 +53,5 @@ fn an_empty_request_after_a_restart_shows_no_forgotten_term() {
         }
         count(&run, |it| it.kind == "failure")
     };
-    assert_eq!(
-        [
-            failures(1, &[1]),
-            failures(0, &[0]),
-            failures(0, &[1]),
-            failures(0, &[0, 1])
-        ],
-        [0, 0, 1, 1]
-    );
+    assert_eq!([failures(1, &[1]), failures(0, &[0]), failures(0, &[1]), failures(0, &[0, 1])], [0, 0, 1, 1]);
 }

@@ -17,10 +17,7 @@ pub(crate) fn unread(transcript: &Transcript) -> Option<String> {
     // A node that dies or never replies leaves no message that could have another name.
     let is_all_known = !has_sent(transcript, |rpc| matches!(rpc, Rpc::Other { .. }));
     let read = [
-        (
-            "last_log_index, last_log_term",
-            has_sent(transcript, |rpc| matches!(rpc, Rpc::RequestVote { .. })),
-        ),
+        ("last_log_index, last_log_term", has_sent(transcript, |rpc| matches!(rpc, Rpc::RequestVote { .. }))),
         (
             "vote_granted",
             election.iter().any(is_answer)
@@ -28,21 +25,11 @@ pub(crate) fn unread(transcript: &Transcript) -> Option<String> {
         ),
         ("prev_log_index", any_append(|it| it.previous_index.is_some())),
         ("prev_log_term", !Numbering::of(transcript).lacks_previous_terms),
-        (
-            "entries, entry_term",
-            has_entries || !any_append(|it| it.entries.is_none()),
-        ),
+        ("entries, entry_term", has_entries || !any_append(|it| it.entries.is_none())),
         ("leader_commit", any_append(|it| it.commit.is_some())),
-        (
-            "success",
-            is_all_known || has_sent(transcript, |rpc| matches!(rpc, Rpc::Answer { is_vote: false, .. })),
-        ),
+        ("success", is_all_known || has_sent(transcript, |rpc| matches!(rpc, Rpc::Answer { is_vote: false, .. }))),
     ];
-    let missing: Vec<&str> = read
-        .iter()
-        .filter(|(_, is_read)| !is_read)
-        .map(|(name, _)| *name)
-        .collect();
+    let missing: Vec<&str> = read.iter().filter(|(_, is_read)| !is_read).map(|(name, _)| *name).collect();
     (!missing.is_empty()).then(|| {
         format!(
             "these fields were not read in any message, so some rules are not judged: {}. If they have other names, give these with --fields",

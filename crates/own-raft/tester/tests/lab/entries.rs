@@ -9,28 +9,15 @@ fn append(tap: &mut Tap, link: (u64, u64), term: u64, previous: (u64, u64), entr
     let entries = Vec::from_iter(entries.iter().map(|(term, it)| json!({ "Term": term, "Command": it })));
     let (index, previous_term) = previous;
     let request = json!({ "Term": term, "PrevLogIndex": index, "PrevLogTerm": previous_term, "Entries": entries, "LeaderCommit": commit });
-    tap.call(
-        link,
-        "AppendEntries",
-        request,
-        Some(json!({ "Term": term, "Success": true })),
-    );
+    tap.call(link, "AppendEntries", request, Some(json!({ "Term": term, "Success": true })));
 }
 
 fn start(tap: &mut Tap, part: u64, term: u64, index: u64, command: u64) {
-    tap.add(
-        part,
-        "command",
-        json!({ "body": command, "index": index, "term": term, "on": true }),
-    );
+    tap.add(part, "command", json!({ "body": command, "index": index, "term": term, "on": true }));
 }
 
 fn apply(tap: &mut Tap, part: u64, command: u64) {
-    tap.add(
-        part,
-        "apply",
-        json!({ "body": { "CommandValid": true, "CommandIndex": 1, "Command": command } }),
-    );
+    tap.add(part, "apply", json!({ "body": { "CommandValid": true, "CommandIndex": 1, "Command": command } }));
 }
 
 /// The leader applies its command before or after an append has carried it.

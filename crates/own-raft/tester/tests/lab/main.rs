@@ -9,16 +9,8 @@ use tester::LabTest;
 /// Reads lines after the starts of three nodes, whose lives have their numbers. Each line is a life, a kind and further fields.
 fn recorded(lines: &[(u8, &str, &str)]) -> LabTest {
     let starts = (0..3).map(|node| format!(r#"{{"life":{node},"kind":"start","node":{node},"nodes":3}}"#));
-    let lines = lines
-        .iter()
-        .map(|(life, kind, fields)| format!(r#"{{"life":{life},"kind":"{kind}",{fields}}}"#));
-    LabTest::of_lines(
-        &starts
-            .chain(lines)
-            .chain(["=== RUN Red".to_owned()])
-            .collect::<Vec<_>>()
-            .join("\n"),
-    )
+    let lines = lines.iter().map(|(life, kind, fields)| format!(r#"{{"life":{life},"kind":"{kind}",{fields}}}"#));
+    LabTest::of_lines(&starts.chain(lines).chain(["=== RUN Red".to_owned()]).collect::<Vec<_>>().join("\n"))
 }
 
 #[test]
@@ -31,33 +23,18 @@ fn a_killed_instance_that_still_applies_is_a_clue() {
 #[test]
 fn a_vote_counts_only_if_its_reply_comes_before_the_crash() {
     let mut lines = [
-        (
-            0,
-            "call",
-            r#""call":1,"node":1,"method":"RequestVote","body":{"Term":1}"#,
-        ),
+        (0, "call", r#""call":1,"node":1,"method":"RequestVote","body":{"Term":1}"#),
         (1, "handle", r#""call":1"#),
         (1, "crash", r#""us":0"#),
         (1, "reply", r#""call":1,"body":{"Term":1,"VoteGranted":true}"#),
         (9, "start", r#""node":1"#),
-        (
-            2,
-            "call",
-            r#""call":2,"node":1,"method":"RequestVote","body":{"Term":1}"#,
-        ),
+        (2, "call", r#""call":2,"node":1,"method":"RequestVote","body":{"Term":1}"#),
         (9, "handle", r#""call":2"#),
         (9, "reply", r#""call":2,"body":{"Term":1,"VoteGranted":true}"#),
     ];
     assert_eq!(recorded(&lines).first_mistake(), Ok(None));
     lines.swap(2, 3);
-    assert!(
-        recorded(&lines)
-            .first_mistake()
-            .unwrap()
-            .unwrap()
-            .text
-            .contains("second vote")
-    );
+    assert!(recorded(&lines).first_mistake().unwrap().unwrap().text.contains("second vote"));
 }
 
 #[test]
@@ -69,26 +46,11 @@ fn commands_with_indexes_of_their_own_are_compared_only_between_nodes() {
         (0, "call", &*append(0)),
         (1, "handle", r#""call":1"#),
         (0, "call", &append(2)),
-        (
-            0,
-            "apply",
-            r#""body":{"CommandValid":true,"CommandIndex":1,"Command":7}"#,
-        ),
-        (
-            1,
-            "apply",
-            r#""body":{"CommandValid":true,"CommandIndex":1,"Command":8}"#,
-        ),
+        (0, "apply", r#""body":{"CommandValid":true,"CommandIndex":1,"Command":7}"#),
+        (1, "apply", r#""body":{"CommandValid":true,"CommandIndex":1,"Command":8}"#),
     ];
     assert_eq!(recorded(&lines[..4]).first_mistake(), Ok(None));
-    assert!(
-        recorded(&lines)
-            .first_mistake()
-            .unwrap()
-            .unwrap()
-            .text
-            .contains("differs")
-    );
+    assert!(recorded(&lines).first_mistake().unwrap().unwrap().text.contains("differs"));
 }
 
 /// Returns the fields of an append to a node, with one entry.
@@ -114,13 +76,7 @@ fn an_append_that_arrives_from_a_crashed_node_counts_for_its_receiver() {
         (2, "reply", r#""body":{"Term":2,"Success":true}"#),
     ]);
     assert_eq!(test.first_mistake(), Ok(None));
-    assert_eq!(
-        test.records
-            .iter()
-            .filter(|it| it.node == "n0" && it.kind == "role")
-            .count(),
-        1
-    );
+    assert_eq!(test.records.iter().filter(|it| it.node == "n0" && it.kind == "role").count(), 1);
 }
 
 #[test]

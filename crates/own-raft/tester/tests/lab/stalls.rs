@@ -20,12 +20,7 @@ fn take_turns(tap: &mut Tap, after_ms: u64) {
         tap.stand(part, term, true);
         for other in 1..3 {
             let reply = json!({ "Term": term, "Success": true });
-            tap.call(
-                (part, (part + other) % 3),
-                "AppendEntries",
-                json!({ "Term": term }),
-                Some(reply),
-            );
+            tap.call((part, (part + other) % 3), "AppendEntries", json!({ "Term": term }), Some(reply));
         }
         tap.wait(after_ms);
     }
@@ -71,10 +66,7 @@ fn the_first_step_that_fails_is_named_with_its_node() {
         go_wrong(&mut tap);
         let node = part.map(|part| format!("n{}", tap.node(part)));
         let stall = tap.stall("FAIL").expect(words);
-        assert!(
-            stall.text.contains(words) && (node.is_none() || stall.node() == node),
-            "{words}: {stall:?}"
-        );
+        assert!(stall.text.contains(words) && (node.is_none() || stall.node() == node), "{words}: {stall:?}");
     }
 }
 
@@ -97,11 +89,7 @@ fn a_green_test_shows_only_the_elections_that_a_busy_machine_cannot_explain() {
     for (after_ms, is_shown) in [(40, true), (400, false)] {
         let mut tap = Tap::new(0);
         take_turns(&mut tap, after_ms);
-        assert_eq!(
-            tap.stall("PASS")
-                .is_some_and(|it| it.text.contains("6 are elected one after another")),
-            is_shown
-        );
+        assert_eq!(tap.stall("PASS").is_some_and(|it| it.text.contains("6 are elected one after another")), is_shown);
     }
 }
 
@@ -129,10 +117,7 @@ fn a_snapshot_counts_as_a_message_of_the_leader() {
     // The parts to which each leader sends one append before its snapshots.
     let appended: [&[u64]; 3] = [&[], &[2], &[1, 2]];
     for (first, appended) in (0..3).flat_map(|first| appended.map(|parts| (first, parts))) {
-        for (pause_ms, words) in [
-            (50, "only 50 ms after a snapshot"),
-            (400, "after 400 ms without a message"),
-        ] {
+        for (pause_ms, words) in [(50, "only 50 ms after a snapshot"), (400, "after 400 ms without a message")] {
             let mut tap = Tap::new(first);
             for term in 1..7 {
                 let link = |other: u64| ((term - 1) % 3, (term - 1 + other) % 3);
@@ -178,11 +163,7 @@ fn no_stall_denies_the_work_that_was_done_before_it() {
         (|_| {}, |_| {}, "has sent nothing to"),
         (|_| {}, |tap| tap.append(1, (1, 1), 1, YES), "has sent nothing to"),
         (takes_second, |tap| copy(tap, 1, 1), "but no append has it"),
-        (
-            takes_second,
-            |tap| (1..3).for_each(|to| tap.append(to, (1, 2), 1, YES)),
-            "still have the commit index 1",
-        ),
+        (takes_second, |tap| (1..3).for_each(|to| tap.append(to, (1, 2), 1, YES)), "still have the commit index 1"),
     ];
     for (first, (once, then, words)) in (0..3).flat_map(|first| endings.map(|ending| (first, ending))) {
         let mut tap = Tap::new(first);
@@ -205,11 +186,7 @@ fn a_command_that_is_encoded_in_its_entry_counts_as_sent() {
     let mut tap = Tap::new(0);
     tap.lead(|tap, round| {
         if round == 0 {
-            tap.add(
-                0,
-                "command",
-                json!({ "body": "plain", "index": 1, "term": 1, "on": true }),
-            );
+            tap.add(0, "command", json!({ "body": "plain", "index": 1, "term": 1, "on": true }));
         }
         copy(tap, round, 0);
     });

@@ -13,11 +13,7 @@ pub(crate) struct Tap {
 
 impl Tap {
     pub(crate) fn new(first: u64) -> Tap {
-        let mut tap = Tap {
-            lines: Vec::new(),
-            now_us: 0,
-            first,
-        };
+        let mut tap = Tap { lines: Vec::new(), now_us: 0, first };
         for part in 0..3 {
             tap.add(part, "start", json!({ "node": tap.node(part), "nodes": 3 }));
         }
@@ -48,11 +44,7 @@ impl Tap {
     /// Makes a call. Without a reply, its handler never returns.
     pub(crate) fn call(&mut self, (from, to): (u64, u64), method: &str, body: Value, reply: Option<Value>) {
         let call = self.lines.len();
-        self.add(
-            from,
-            "call",
-            json!({ "call": call, "node": self.node(to), "method": method, "body": body }),
-        );
+        self.add(from, "call", json!({ "call": call, "node": self.node(to), "method": method, "body": body }));
         self.add(to, "handle", json!({ "call": call }));
         if let Some(reply) = reply {
             self.add(to, "reply", json!({ "call": call, "body": reply }));
@@ -62,12 +54,7 @@ impl Tap {
 
     pub(crate) fn ask(&mut self, link: (u64, u64), term: u64, is_granted: bool) {
         let request = json!({ "Term": term, "LastLogIndex": 0, "LastLogTerm": 0 });
-        self.call(
-            link,
-            "RequestVote",
-            request,
-            Some(json!({ "Term": term, "VoteGranted": is_granted })),
-        );
+        self.call(link, "RequestVote", request, Some(json!({ "Term": term, "VoteGranted": is_granted })));
     }
 
     pub(crate) fn stand(&mut self, part: u64, term: u64, is_granted: bool) {
@@ -78,20 +65,11 @@ impl Tap {
     pub(crate) fn append(&mut self, to: u64, (previous, last): (u64, u64), commit: u64, (term, is_ok): (u64, bool)) {
         let entries = Vec::from_iter((previous + 1..=last).map(|index| json!({ "Term": 1, "Command": 100 + index })));
         let request = json!({ "Term": 1, "PrevLogIndex": previous, "PrevLogTerm": previous.min(1), "Entries": entries, "LeaderCommit": commit });
-        self.call(
-            (0, to),
-            "AppendEntries",
-            request,
-            Some(json!({ "Term": term, "Success": is_ok })),
-        );
+        self.call((0, to), "AppendEntries", request, Some(json!({ "Term": term, "Success": is_ok })));
     }
 
     pub(crate) fn apply(&mut self, part: u64) {
-        self.add(
-            part,
-            "apply",
-            json!({ "body": { "CommandValid": true, "CommandIndex": 1, "Command": 101 } }),
-        );
+        self.add(part, "apply", json!({ "body": { "CommandValid": true, "CommandIndex": 1, "Command": 101 } }));
     }
 
     pub(crate) fn start(&mut self, leads: bool) {
@@ -123,10 +101,7 @@ impl Tap {
 
     pub(crate) fn stall(self, verdict: &str) -> Option<Lead> {
         let test = self.end(&format!("--- FAIL: Other\n--- {verdict}: T"));
-        assert_eq!(
-            test.records.iter().filter(|it| it.kind == "stall").count(),
-            usize::from(test.stall.is_some())
-        );
+        assert_eq!(test.records.iter().filter(|it| it.kind == "stall").count(), usize::from(test.stall.is_some()));
         test.stall
     }
 }

@@ -8,15 +8,8 @@ use super::{patterns, quotes};
 use crate::protocol::{Gesture, Item, Judged, Leader, Report, Request, ShownStep, Side, Source};
 
 pub(super) fn show(report: &Report) {
-    let class = if report.is_broken {
-        "h3.first-line.is-bad"
-    } else {
-        "h3.first-line"
-    };
-    let first = [
-        el(class).attr("tabindex", "-1").say(&report.headline),
-        el("p.summary").say(&report.summary),
-    ];
+    let class = if report.is_broken { "h3.first-line.is-bad" } else { "h3.first-line" };
+    let first = [el(class).attr("tabindex", "-1").say(&report.headline), el("p.summary").say(&report.summary)];
     let has_finding = report.guarantees.first().is_some_and(|first| !first.lines.is_empty());
     let is_guessed = report.patterns.as_ref().is_some_and(|patterns| patterns.is_guessed);
     let is_suspected = |it: &Judged| it.verdict == Verdict::Unknown && !it.lines.is_empty();
@@ -38,23 +31,13 @@ pub(super) fn show(report: &Report) {
         (!report.failures.is_empty()).then(|| section("The tester reports", [failures])),
         (!report.guarantees.is_empty()).then(|| section("Guarantees, in what these files show", [guarantees])),
     ];
-    let stall = report
-        .stall
-        .as_ref()
-        .map(|it| step("Where progress stops: a lead, not proven", "li", it));
-    let wrong_step = report
-        .wrong_step
-        .as_ref()
-        .map(|it| step("The first wrong step", "li.is-broken", it));
+    let stall = report.stall.as_ref().map(|it| step("Where progress stops: a lead, not proven", "li", it));
+    let wrong_step = report.wrong_step.as_ref().map(|it| step("The first wrong step", "li.is-broken", it));
     if report.is_broken || has_finding {
         sections.reverse();
     }
     let (before, after) = if has_finding { (None, stall) } else { (stall, None) };
-    let mut sections = [wrong_step, before]
-        .into_iter()
-        .chain(sections)
-        .chain([after])
-        .flatten();
+    let mut sections = [wrong_step, before].into_iter().chain(sections).chain([after]).flatten();
     let answers = part(".findings").cleared().with(sections.next());
     let answers = answers.with((!report.notices.is_empty()).then_some(notices));
     answers.with(sections).0.set_scroll_top(0);
@@ -72,11 +55,7 @@ fn visit(source: &Source) -> El {
 
 fn item(tag: &str, item: &Item) -> El {
     let node = (!item.node.is_empty()).then(|| el("b").own(&item.node).own(" "));
-    el(tag)
-        .with(node)
-        .say(&item.text)
-        .own(" ")
-        .with(item.source.iter().map(visit))
+    el(tag).with(node).say(&item.text).own(" ").with(item.source.iter().map(visit))
 }
 
 fn leader(leader: &Leader) -> El {
@@ -96,22 +75,14 @@ fn quote((source, text): &(Source, String)) -> El {
 }
 
 fn complaint((level, extent, (source, text)): &(String, String, (Source, String))) -> El {
-    let head = el("p")
-        .with([el("b").say(level)])
-        .own(", ")
-        .say(extent)
-        .own(" ")
-        .with([visit(source)]);
+    let head = el("p").with([el("b").say(level)]).own(", ").say(extent).own(" ").with([visit(source)]);
     el("li.quote").with([head, el("code").own(text)])
 }
 
 fn step(title: &str, tag: &str, step: &ShownStep) -> El {
     let rule = (!step.rule.is_empty()).then(|| el("p.dim").say(&step.rule));
     let card = el(tag).with([el("p.explanation").say(&step.text)]).with(rule);
-    section(
-        title,
-        [el("ul.guarantees").with([card.with(step.lines.iter().map(quote))])],
-    )
+    section(title, [el("ul.guarantees").with([card.with(step.lines.iter().map(quote))])])
 }
 
 fn guarantee(judged: &Judged) -> El {

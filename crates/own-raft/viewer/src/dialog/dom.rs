@@ -35,11 +35,7 @@ pub(super) struct El(pub(super) Element);
 pub(super) fn el(name: &str) -> El {
     let (tag, classes) = name.split_once('.').unwrap_or((name, ""));
     let element = El(document().create_element(tag).expect("the tag is valid"));
-    if classes.is_empty() {
-        element
-    } else {
-        element.attr("class", &classes.replace('.', " "))
-    }
+    if classes.is_empty() { element } else { element.attr("class", &classes.replace('.', " ")) }
 }
 
 pub(super) fn svg(tag: &str) -> El {
@@ -52,11 +48,7 @@ pub(super) fn part(selector: &str) -> El {
 }
 
 pub(super) fn find(selector: &str) -> Option<El> {
-    document()
-        .query_selector(&format!("#{ROOT} {selector}"))
-        .ok()
-        .flatten()
-        .map(El)
+    document().query_selector(&format!("#{ROOT} {selector}")).ok().flatten().map(El)
 }
 
 /// Returns a button that carries out an action of the dialog.
@@ -77,10 +69,7 @@ impl El {
 
     /// Makes a click on it carry out an action.
     pub(super) fn does(self, action: &impl Serialize) -> El {
-        self.attr(
-            "data-action",
-            &serde_json::to_string(action).expect("an action is JSON"),
-        )
+        self.attr("data-action", &serde_json::to_string(action).expect("an action is JSON"))
     }
 
     /// Appends a text of ours, in the page's language.
@@ -95,9 +84,7 @@ impl El {
     }
 
     pub(super) fn with(self, children: impl IntoIterator<Item = El>) -> El {
-        children
-            .into_iter()
-            .for_each(|child| drop(self.0.append_with_node_1(&child.0)));
+        children.into_iter().for_each(|child| drop(self.0.append_with_node_1(&child.0)));
         self
     }
 
@@ -136,9 +123,7 @@ impl El {
     /// Adds a listener for as long as the page is open. Use it only on parts that are always there.
     pub(super) fn on<E: JsCast>(self, name: &str, listener: impl Fn(E) + 'static) -> El {
         let listener = Closure::<dyn Fn(Event)>::new(move |event: Event| listener(event.unchecked_into()));
-        let _ = self
-            .0
-            .add_event_listener_with_callback(name, listener.into_js_value().unchecked_ref());
+        let _ = self.0.add_event_listener_with_callback(name, listener.into_js_value().unchecked_ref());
         self
     }
 }

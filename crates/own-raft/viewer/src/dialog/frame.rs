@@ -7,52 +7,31 @@ use crate::protocol::{Request, Side};
 
 /// What can be opened: each kind of file, with its examples.
 const KINDS: [(&str, &str); 4] = [
-    (
-        "Logs of servers",
-        "etcd, PD, Consul, Vault, Nomad, rqlite, TiKV, Kafka, NATS",
-    ),
+    ("Logs of servers", "etcd, PD, Consul, Vault, Nomad, rqlite, TiKV, Kafka, NATS"),
     ("Any other log", "such as the debug lines of a test of MIT 6.5840"),
-    (
-        "Histories",
-        "history.edn of Jepsen or Maelstrom, and the pages of Porcupine",
-    ),
-    (
-        "Traces",
-        "the format raft-events, a run of “ftq test”, and the state trace of etcd",
-    ),
+    ("Histories", "history.edn of Jepsen or Maelstrom, and the pages of Porcupine"),
+    ("Traces", "the format raft-events, a run of “ftq test”, and the state trace of etcd"),
 ];
 
 /// Creates the dialog. `send` gets the gestures on the timelines.
 pub(super) fn create(send: fn(Request)) -> El {
-    let chooser = |class: &str| {
-        el(&format!("input.{class}"))
-            .attr("type", "file")
-            .attr("multiple", "")
-            .shown(false)
-    };
+    let chooser = |class: &str| el(&format!("input.{class}")).attr("type", "file").attr("multiple", "").shown(false);
     let head = el("header").with([
         el("h2").attr("id", "own-raft-title").say("Your own Raft"),
         el("span.size.dim"),
-        el("select.run-choice")
-            .label("aria-label", "The run in these files")
-            .shown(false),
+        el("select.run-choice").label("aria-label", "The run in these files").shown(false),
         el("div.file-tools").shown(false).with([
             button("Patterns", &Action::TogglePatterns).attr("class", "show-patterns"),
             button("Other files…", &Action::Begin),
             button("Share…", &Action::AskLink),
         ]),
-        el("button.dismiss")
-            .own("×")
-            .label("aria-label", "Close")
-            .does(&Action::Close),
+        el("button.dismiss").own("×").label("aria-label", "Close").does(&Action::Close),
         chooser("choose-files"),
         chooser("choose-folder").attr("webkitdirectory", ""),
     ]);
     let status = el("div.state-line").shown(false).with([
         el("span").attr("role", "status"),
-        el("progress")
-            .attr("max", "1")
-            .label("aria-label", "Reading the files…"),
+        el("progress").attr("max", "1").label("aria-label", "Reading the files…"),
         button("Cancel", &Action::Cancel),
     ]);
     let [shared_text, extent] = preview::create();
@@ -60,10 +39,7 @@ pub(super) fn create(send: fn(Request)) -> El {
         el("span").attr("role", "status"),
         shared_text,
         extent,
-        el("input")
-            .attr("type", "text")
-            .attr("readonly", "")
-            .label("aria-label", "The link"),
+        el("input").attr("type", "text").attr("readonly", "").label("aria-label", "The link"),
         button("Copy the link", &Action::Send(Request::Link)).attr("class", "copy"),
         button("Save as a page", &Action::Send(Request::Page)).attr("class", "save-page"),
         button("Close", &Action::CloseLink),
@@ -80,34 +56,21 @@ pub(super) fn create(send: fn(Request)) -> El {
         ]),
         el("label").with([el("h4").say("Or paste lines, one log after the other"), pasted]),
         el("div.marks").with([button("Read the pasted lines", &Action::ReadPasted)]),
-        el("dl").with(
-            KINDS
-                .into_iter()
-                .flat_map(|(kind, examples)| [el("dt").say(kind), el("dd").say(examples)]),
-        ),
+        el("dl").with(KINDS.into_iter().flat_map(|(kind, examples)| [el("dt").say(kind), el("dd").say(examples)])),
     ]);
     let ours = el("div.ours-head").with([
-        el("div")
-            .attr("role", "status")
-            .with([el("h4"), el("p.ours-violation")]),
+        el("div").attr("role", "status").with([el("h4"), el("p.ours-violation")]),
         button("Hide it", &Action::Compare(None)),
     ]);
-    let lines = el("div.file-lines")
-        .attr("tabindex", "0")
-        .attr("role", "region")
-        .label("aria-label", "Lines of the file");
+    let lines =
+        el("div.file-lines").attr("tabindex", "0").attr("role", "region").label("aria-label", "Lines of the file");
     let run = el("div.run").shown(false).with([
         el("div.first-answer").attr("role", "status"),
-        el("div.findings")
-            .attr("tabindex", "0")
-            .attr("role", "region")
-            .label("aria-label", "Leaders and guarantees"),
+        el("div.findings").attr("tabindex", "0").attr("role", "region").label("aria-label", "Leaders and guarantees"),
         el("div.stage").with([
             patterns::create(),
             el("section.theirs").with([timeline::create(Side::Theirs, send)]),
-            el("section.ours")
-                .shown(false)
-                .with([ours, timeline::create(Side::Ours, send)]),
+            el("section.ours").shown(false).with([ours, timeline::create(Side::Ours, send)]),
             el("section.file").with([
                 el("div.file-message")
                     .shown(false)
@@ -121,10 +84,7 @@ pub(super) fn create(send: fn(Request)) -> El {
         ]),
     ]);
     // The dialog translates its own texts.
-    let dialog = el("dialog")
-        .attr("id", ROOT)
-        .attr("aria-labelledby", "own-raft-title")
-        .attr("data-own-text", "");
+    let dialog = el("dialog").attr("id", ROOT).attr("aria-labelledby", "own-raft-title").attr("data-own-text", "");
     dialog.with([head, status, link, begin, run])
 }
 
@@ -140,11 +100,6 @@ pub(super) fn show_begin(is_shown: bool) {
 pub(super) fn say(text: &str, is_working: bool) {
     part(".state-line").shown(!text.is_empty());
     part(".state-line span").cleared().say(text);
-    let _ = part(".state-line progress")
-        .shown(is_working)
-        .0
-        .remove_attribute("value");
-    part(".state-line button")
-        .cleared()
-        .say(if is_working { "Cancel" } else { "Close" });
+    let _ = part(".state-line progress").shown(is_working).0.remove_attribute("value");
+    part(".state-line button").cleared().say(if is_working { "Cancel" } else { "Close" });
 }

@@ -39,9 +39,7 @@ pub(super) fn show(preview: &Preview) {
     };
     let status = part(".link-line span").cleared().say(&sentence);
     if preview.is_cut {
-        status
-            .own(" ")
-            .say("The text is long, so only its beginning is shown here.");
+        status.own(" ").say("The text is long, so only its beginning is shown here.");
     }
     part(".shared-text").set("value", &preview.text);
 }

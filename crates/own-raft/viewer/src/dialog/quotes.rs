@@ -15,13 +15,7 @@ pub(super) fn all(text: &str) -> impl Iterator<Item = El> {
 
 fn card(card: &MessageCard) -> El {
     let row = |(name, value, meaning): &(String, String, &str)| {
-        el("tr").with([
-            el("th").attr("scope", "row").own(name),
-            el("td").own(value),
-            el("td").say(meaning),
-        ])
+        el("tr").with([el("th").attr("scope", "row").own(name), el("td").own(value), el("td").say(meaning)])
     };
-    el("table.message-card")
-        .with([el("caption").own(&card.name)])
-        .with(card.fields.iter().map(row))
+    el("table.message-card").with([el("caption").own(&card.name)]).with(card.fields.iter().map(row))
 }

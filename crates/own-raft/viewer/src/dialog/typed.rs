@@ -28,9 +28,7 @@ pub(super) fn stored_patterns() -> Option<String> {
 /// Puts those patterns into their field.
 pub(super) fn restore_patterns() {
     part(".restore").shown(false);
-    part(PATTERNS)
-        .set("value", stored_patterns().unwrap_or_default())
-        .focus();
+    part(PATTERNS).set("value", stored_patterns().unwrap_or_default()).focus();
 }
 
 fn stored(field: &str) -> Option<String> {
@@ -52,8 +50,6 @@ fn storage() -> Option<Storage> {
 
 /// All copies of the site on one host share their storage, so a key begins with the name of this copy.
 fn key(field: &str) -> String {
-    let site = document()
-        .document_element()
-        .and_then(|root| root.get_attribute("data-site"));
+    let site = document().document_element().and_then(|root| root.get_attribute("data-site"));
     [&site.unwrap_or_default(), "-typed", field].concat()
 }

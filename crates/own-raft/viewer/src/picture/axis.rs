@@ -15,9 +15,7 @@ pub(crate) struct Axis {
 impl Axis {
     pub(crate) fn real(run: &Run) -> Axis {
         let (first, last) = run.span();
-        Axis {
-            knots: vec![(first, 0.0), (last.max(first + Clock::STEP_US), 1.0)],
-        }
+        Axis { knots: vec![(first, 0.0), (last.max(first + Clock::STEP_US), 1.0)] }
     }
 
     /// Returns an axis that gives room to changes of roles, to faults, and to these instants.
@@ -26,16 +24,9 @@ impl Axis {
             unreachable!("a real axis has two knots");
         };
         let matters = |kind: &Kind| {
-            matches!(
-                kind,
-                Kind::Role(_) | Kind::Start { .. } | Kind::Stop | Kind::Fault(_) | Kind::Failure(..)
-            )
+            matches!(kind, Kind::Role(_) | Kind::Start { .. } | Kind::Stop | Kind::Fault(_) | Kind::Failure(..))
         };
-        let changes = run
-            .events
-            .iter()
-            .filter(|event| matters(&event.kind))
-            .map(|event| event.at_us);
+        let changes = run.events.iter().filter(|event| matters(&event.kind)).map(|event| event.at_us);
         let mut times: Vec<i64> = changes.chain(instants).chain([first, last]).collect();
         times.sort_unstable();
         times.dedup();
@@ -46,9 +37,7 @@ impl Axis {
             let real = (pair[1] - first) as f64 / (last - first) as f64;
             (pair[1], (1.0 - REAL_SHARE) * sum / total + REAL_SHARE * real)
         });
-        Axis {
-            knots: [(first, 0.0)].into_iter().chain(later).collect(),
-        }
+        Axis { knots: [(first, 0.0)].into_iter().chain(later).collect() }
     }
 
     fn around(&self, is_before: impl Fn(&(i64, f64)) -> bool) -> [(i64, f64); 2] {

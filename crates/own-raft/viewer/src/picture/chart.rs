@@ -40,12 +40,7 @@ pub(crate) struct Chart {
 
 impl Chart {
     pub(crate) fn of(run: &Run, reigns: &[Reign]) -> Chart {
-        Chart {
-            lanes: lanes(run, reigns),
-            partners: partners(run),
-            call_lanes: call_lanes(run),
-            faults: faults(run),
-        }
+        Chart { lanes: lanes(run, reigns), partners: partners(run), call_lanes: call_lanes(run), faults: faults(run) }
     }
 }
 
@@ -54,19 +49,11 @@ fn lanes(run: &Run, reigns: &[Reign]) -> Vec<Vec<Stretch>> {
     for (position, event) in run.events.iter().enumerate() {
         let Some(node) = event.node else { continue };
         let state = &cursor.after(run, position + 1)[node.index()];
-        let standing = if state.is_down {
-            Standing::Down
-        } else {
-            Standing::Runs(state.role, state.term)
-        };
+        let standing = if state.is_down { Standing::Down } else { Standing::Runs(state.role, state.term) };
         let lane = &mut lanes[node.index()];
         if lane.last().is_none_or(|last| last.standing != standing) {
             let (from_us, event) = (event.at_us, position);
-            lane.push(Stretch {
-                from_us,
-                standing,
-                event,
-            });
+            lane.push(Stretch { from_us, standing, event });
         }
     }
     // A leader that has fallen silent is not drawn as one until its next line.
@@ -75,14 +62,7 @@ fn lanes(run: &Run, reigns: &[Reign]) -> Vec<Vec<Stretch>> {
         let next = lane.partition_point(|stretch| stretch.event <= reign.event);
         if next > 0 && lane.get(next).is_none_or(|next| next.from_us > reign.until_us) {
             let (from_us, standing, event) = (reign.until_us, Standing::Unknown, reign.event);
-            lane.insert(
-                next,
-                Stretch {
-                    from_us,
-                    standing,
-                    event,
-                },
-            );
+            lane.insert(next, Stretch { from_us, standing, event });
         }
     }
     lanes
@@ -96,14 +76,8 @@ enum Likeness {
 }
 
 fn likeness(message: &Message) -> Likeness {
-    let contents = || {
-        Likeness::Contents(
-            message.kind,
-            message.term,
-            message.is_ok,
-            message.previous.map(|it| it.index),
-        )
-    };
+    let contents =
+        || Likeness::Contents(message.kind, message.term, message.is_ok, message.previous.map(|it| it.index));
     message.id.map_or_else(contents, Likeness::Id)
 }
 
@@ -111,9 +85,7 @@ fn partners(run: &Run) -> HashMap<usize, usize> {
     let mut sent: HashMap<(Option<Node>, Option<Node>, Likeness), VecDeque<usize>> = HashMap::new();
     for (position, event) in run.events.iter().enumerate() {
         if let Kind::Send(message) = &event.kind {
-            sent.entry((event.node, Some(message.peer), likeness(message)))
-                .or_default()
-                .push_back(position);
+            sent.entry((event.node, Some(message.peer), likeness(message))).or_default().push_back(position);
         }
     }
     let mut partners = HashMap::new();
@@ -139,40 +111,22 @@ fn partners(run: &Run) -> HashMap<usize, usize> {
 
 /// Gives each client a lane. Jepsen replaces a client after each timeout, so many clients share the lanes that are free.
 fn call_lanes(run: &Run) -> (Vec<usize>, Vec<String>) {
-    let mut clients: BTreeMap<(usize, &str), usize> = run
-        .calls
-        .iter()
-        .map(|call| ((call.client.len(), &*call.client), 0))
-        .collect();
+    let mut clients: BTreeMap<(usize, &str), usize> =
+        run.calls.iter().map(|call| ((call.client.len(), &*call.client), 0)).collect();
     if clients.len() <= CALL_LANES_MAX {
-        clients
-            .values_mut()
-            .enumerate()
-            .for_each(|(number, lane)| *lane = number);
-        let lanes = run
-            .calls
-            .iter()
-            .map(|call| clients[&(call.client.len(), &*call.client)]);
-        return (
-            lanes.collect(),
-            clients.keys().map(|(_, name)| (*name).to_owned()).collect(),
-        );
+        clients.values_mut().enumerate().for_each(|(number, lane)| *lane = number);
+        let lanes = run.calls.iter().map(|call| clients[&(call.client.len(), &*call.client)]);
+        return (lanes.collect(), clients.keys().map(|(_, name)| (*name).to_owned()).collect());
     }
     let mut ends = Vec::new();
-    let spans = run
-        .calls
-        .iter()
-        .map(|call| (call.began.at_us, call.ended.unwrap_or(call.began).at_us));
+    let spans = run.calls.iter().map(|call| (call.began.at_us, call.ended.unwrap_or(call.began).at_us));
     let lanes = spans.map(|span| free_lane(&mut ends, span, CALL_LANES_MAX)).collect();
     (lanes, vec![String::new(); ends.len()])
 }
 
 /// Returns the first lane that is free from the start of a span on, and takes it until the end.
 fn free_lane(ends: &mut Vec<i64>, (from_us, until_us): (i64, i64), most: usize) -> usize {
-    let lane = ends
-        .iter()
-        .position(|end| *end <= from_us)
-        .unwrap_or(ends.len().min(most - 1));
+    let lane = ends.iter().position(|end| *end <= from_us).unwrap_or(ends.len().min(most - 1));
     ends.resize(ends.len().max(lane + 1), until_us);
     ends[lane] = until_us;
     lane

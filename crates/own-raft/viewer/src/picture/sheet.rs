@@ -58,12 +58,7 @@ impl Sheet {
     /// Adds a bar with its middle at `y`. It is at least one pixel wide.
     pub(super) fn bar(&mut self, class: &str, (left, right): (f64, f64), y: f64, height: f64, target: Target) {
         let width = (right - left).max(1.5);
-        self.path(
-            Layer::Bars,
-            class,
-            (left, y - height / 2.0),
-            format_args!("h{width:.1}v{height}h-{width:.1}z"),
-        );
+        self.path(Layer::Bars, class, (left, y - height / 2.0), format_args!("h{width:.1}v{height}h-{width:.1}z"));
         self.hits.push(([left, left + width, y], target));
     }
 
@@ -84,20 +79,8 @@ impl Sheet {
     }
 
     pub(super) fn finish(self, size: (f64, f64), legend: Vec<(String, String)>) -> (Picture, Vec<Hit>) {
-        let paths = self
-            .paths
-            .into_iter()
-            .map(|((_, class), outline)| (class, outline))
-            .collect();
+        let paths = self.paths.into_iter().map(|((_, class), outline)| (class, outline)).collect();
         let labels = self.labels;
-        (
-            Picture {
-                size,
-                paths,
-                labels,
-                legend,
-            },
-            self.hits,
-        )
+        (Picture { size, paths, labels, legend }, self.hits)
     }
 }

@@ -33,12 +33,7 @@ pub(super) struct DebugFile {
 impl DebugFile {
     /// Starts the thread that opens and writes the file.
     pub(super) fn start(path: PathBuf, node: NodeId, omitted: Counter) -> Result<DebugFile, String> {
-        let mut writer = Writer {
-            node,
-            path: path.clone(),
-            log: None,
-            has_failed: false,
-        };
+        let mut writer = Writer { node, path: path.clone(), log: None, has_failed: false };
         let write = move |events: &Events, gap| writer.write(events, gap);
         Ok(DebugFile {
             outlet: Outlet::start("debug file", LINES_MAX, omitted.clone(), write)?,
@@ -61,10 +56,7 @@ impl DebugFile {
         let omitted = self.omitted.get();
         if omitted >= self.next_warning {
             self.next_warning = 2 * omitted;
-            tracing::warn!(
-                "the disk did not keep up: {omitted} lines are missing from {}",
-                self.path.display()
-            );
+            tracing::warn!("the disk did not keep up: {omitted} lines are missing from {}", self.path.display());
         }
     }
 
@@ -146,11 +138,7 @@ impl RotatingLog {
     fn open(path: PathBuf) -> io::Result<RotatingLog> {
         fs::create_dir_all(path.parent().unwrap_or(Path::new(".")))?;
         let file = OpenOptions::new().create(true).append(true).open(&path)?;
-        Ok(RotatingLog {
-            bytes: file.metadata()?.len(),
-            path,
-            file: BufWriter::new(file),
-        })
+        Ok(RotatingLog { bytes: file.metadata()?.len(), path, file: BufWriter::new(file) })
     }
 
     /// Starts a new file if the log was renamed or deleted. Call this before a group of lines.

@@ -33,10 +33,8 @@ async fn check_one(config: &ClusterConfig, new: Member, members: &[Member]) -> R
     if members.iter().any(|member| member.address() == new.address()) {
         return Ok(());
     }
-    let (asked, looked_up) = tokio::join!(
-        timeout(ANSWER_MAX, Probe::open(config, &new)),
-        timeout(ANSWER_MAX, with_same_ip(&new, members))
-    );
+    let (asked, looked_up) =
+        tokio::join!(timeout(ANSWER_MAX, Probe::open(config, &new)), timeout(ANSWER_MAX, with_same_ip(&new, members)));
     let owner = match asked {
         Ok(Ok((_, roster))) => members.iter().find(|member| member.id.0 == roster.answered_by),
         _ => looked_up.ok().flatten(),

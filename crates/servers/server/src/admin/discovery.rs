@@ -52,8 +52,7 @@ impl Probe {
     /// Returns the `cluster.toml` for a node that joins, without the secret.
     pub(crate) async fn settings(&mut self) -> Result<String, Refusal> {
         dial::send(&mut self.socket, Message::text(ASK_SETTINGS)).await?;
-        self.receive(|message| Some(message.to_text().ok()?.strip_prefix(ASK_SETTINGS)?.to_owned()))
-            .await
+        self.receive(|message| Some(message.to_text().ok()?.strip_prefix(ASK_SETTINGS)?.to_owned())).await
     }
 
     /// Asks the node for a call. Returns why the call has failed, if it has.
@@ -68,11 +67,7 @@ impl Probe {
 
     /// Sends a request, and returns the reply.
     pub(super) async fn request(&mut self, request: Request) -> Result<Reply, Refusal> {
-        dial::send(
-            &mut self.socket,
-            Message::binary(codec::encode(&(RequestId(0), request))),
-        )
-        .await?;
+        dial::send(&mut self.socket, Message::binary(codec::encode(&(RequestId(0), request)))).await?;
         self.receive(|message| match codec::decode(&message.into_data()) {
             Ok(ToClient::Reply { reply, .. }) => Some(reply),
             _ => None,
@@ -111,9 +106,7 @@ impl Probe {
             }
             Err(Refusal("the node closed the connection".to_owned()))
         });
-        received
-            .await
-            .unwrap_or_else(|_| Err(Refusal("the node does not answer".to_owned())))
+        received.await.unwrap_or_else(|_| Err(Refusal("the node does not answer".to_owned())))
     }
 }
 
@@ -190,11 +183,7 @@ pub(crate) async fn running(book: &AddressBook, nodes: &[Member], patience: Dura
         let connected = dial::connect(&book.config, node, ConnectionRole::Client);
         let socket = timeout_at(until, connected).await.ok()?.ok()?;
         let asked = timeout_at(until, Probe::over(&book.config, socket)).await;
-        let roster = asked
-            .ok()
-            .and_then(Result::ok)
-            .map(|(_, roster)| roster)
-            .filter(Roster::has_entries);
+        let roster = asked.ok().and_then(Result::ok).map(|(_, roster)| roster).filter(Roster::has_entries);
         // The check records another history for the log and for `/health`.
         let _ = roster.as_ref().map(|roster| book.check(roster));
         Some(Running {

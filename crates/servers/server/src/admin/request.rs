@@ -53,27 +53,17 @@ impl MemberRequest {
         };
         let goals = |nodes: &[NodeId], goal| {
             let goals: Result<_, MemberRequestError> = nodes.iter().map(|id| Ok((member(id)?, goal))).collect();
-            goals.map(|goals| Change {
-                goals,
-                addresses: Vec::new(),
-            })
+            goals.map(|goals| Change { goals, addresses: Vec::new() })
         };
         let change = match self {
             MemberRequest::Transfer(to) => {
-                return to
-                    .as_ref()
-                    .map(member)
-                    .transpose()
-                    .map(AdminRequest::TransferLeadership);
+                return to.as_ref().map(member).transpose().map(AdminRequest::TransferLeadership);
             }
             MemberRequest::Remove(nodes) => goals(nodes, Standing::Outside)?,
             MemberRequest::Promote(nodes) => goals(nodes, Standing::Voter)?,
             MemberRequest::Add(newcomers, goal) => {
-                let in_use = InUse {
-                    members: &roster.nodes(),
-                    founders: &config.nodes,
-                    highest: NodeId(roster.highest_id),
-                };
+                let in_use =
+                    InUse { members: &roster.nodes(), founders: &config.nodes, highest: NodeId(roster.highest_id) };
                 in_use.change(newcomers, *goal, |id| config.node(id).ok())?
             }
         };

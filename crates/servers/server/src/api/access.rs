@@ -53,10 +53,7 @@ impl Access {
         // An IPv6 address without a port has colons, too.
         let parts = host.rsplit_once(':').filter(|_| !host.ends_with(']'));
         let name = parts.map_or(host, |(name, _)| name);
-        let is_local = name
-            .trim_matches(['[', ']'])
-            .parse()
-            .is_ok_and(|address: IpAddr| address.is_loopback());
+        let is_local = name.trim_matches(['[', ']']).parse().is_ok_and(|address: IpAddr| address.is_loopback());
         let is_this_machine = is_local || name.eq_ignore_ascii_case("localhost");
         let is_web_page = headers.contains_key(header::ORIGIN);
         let why = "without a token, this server accepts only programs of its own machine, and no web pages";

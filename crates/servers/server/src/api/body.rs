@@ -50,21 +50,15 @@ impl<'de> Deserialize<'de> for NewItem {
         let json = <&RawValue>::deserialize(from)?.get();
         let text = json.strip_circumfix('"', '"');
         // Rust would also accept a plus sign, but JSON and the pattern below do not.
-        let item = text
-            .filter(|text| !text.starts_with('+'))
-            .and_then(|text| text.parse().ok());
-        item.map_or_else(|| whole(json), Ok)
-            .map(NewItem)
-            .map_err(D::Error::custom)
+        let item = text.filter(|text| !text.starts_with('+')).and_then(|text| text.parse().ok());
+        item.map_or_else(|| whole(json), Ok).map(NewItem).map_err(D::Error::custom)
     }
 }
 
 impl PartialSchema for NewItem {
     fn schema() -> RefOr<Schema> {
         // An exact pattern would be very long. This one lacks the numbers from 9·10¹⁸ on, which the server accepts, too.
-        let text = ObjectBuilder::new()
-            .schema_type(Type::String)
-            .pattern(Some("^-?([0-9]{1,18}|[1-8][0-9]{18})$"));
+        let text = ObjectBuilder::new().schema_type(Type::String).pattern(Some("^-?([0-9]{1,18}|[1-8][0-9]{18})$"));
         OneOfBuilder::new()
             .item(i64::schema())
             .item(text)
@@ -86,9 +80,9 @@ fn whole(json: &str) -> Result<i64, String> {
     let shown = shortened(json, SHOWN_MAX);
     match value_of_decimal(json) {
         // Programs write a floating-point number with as few digits as identify it. Above 2⁵³, these digits can be those of another whole number.
-        Some(whole) if whole as f64 as i128 != i128::from(whole) => Err(format!(
-            "{shown} may have been rounded: write all digits, without a decimal point or exponent"
-        )),
+        Some(whole) if whole as f64 as i128 != i128::from(whole) => {
+            Err(format!("{shown} may have been rounded: write all digits, without a decimal point or exponent"))
+        }
         Some(whole) => Ok(whole),
         None => Err(format!("{shown} is not a whole number of 64 bits")),
     }
@@ -103,11 +97,8 @@ fn value_of_decimal(number: &str) -> Option<i64> {
     let exponent: i32 = exponent.parse().ok()?;
     let exponent = exponent.checked_sub(i32::try_from(fraction.len()).ok()?)?;
     let power = 10_i128.checked_pow(exponent.unsigned_abs())?;
-    let value = if exponent < 0 {
-        (digits % power == 0).then_some(digits / power)?
-    } else {
-        digits.checked_mul(power)?
-    };
+    let value =
+        if exponent < 0 { (digits % power == 0).then_some(digits / power)? } else { digits.checked_mul(power)? };
     i64::try_from(value).ok()
 }
 

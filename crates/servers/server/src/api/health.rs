@@ -30,9 +30,7 @@ pub(crate) fn readiness(ready: Result<(), String>) -> Response {
 /// Returns the routes for the health of a front end.
 pub(super) fn front_routes(api: Arc<Api>, tls: Option<Arc<Identity>>) -> Router {
     let ready = || async move { readiness(check_front(&api, tls.as_deref()).await) };
-    Router::new()
-        .route("/health", get(|| async { "ok\n" }))
-        .route("/health/ready", get(ready))
+    Router::new().route("/health", get(|| async { "ok\n" })).route("/health/ready", get(ready))
 }
 
 /// Checks that a front end is ready: its certificate is valid, and a leader answers it.

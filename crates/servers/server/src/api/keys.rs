@@ -49,9 +49,7 @@ pub(super) fn read(headers: &HeaderMap, operation: &Operation) -> Result<Option<
     let key = key.as_bytes();
     if key == b"\"\"" {
         // All writes of a client with an unset variable would be one write.
-        return Err(Problem::bad_request(
-            "Idempotency-Key is empty: send a new string for each write",
-        ));
+        return Err(Problem::bad_request("Idempotency-Key is empty: send a new string for each write"));
     }
     if !(1..=KEY_LENGTH_MAX).contains(&key.len()) || !(is_quoted(key) || key.iter().all(u8::is_ascii_graphic)) {
         let why = "Idempotency-Key must have 1 to 255 printable ASCII characters, such as order-17. \
@@ -61,10 +59,7 @@ pub(super) fn read(headers: &HeaderMap, operation: &Operation) -> Result<Option<
     // Clusters store these hashes, so the quotes must remain a part of the key.
     let hash = Sha256::new_with_prefix(key);
     let name = hash.clone().chain_update(format!(" {operation}"));
-    Ok(Some(WriteKey {
-        key: number(hash),
-        name: number(name),
-    }))
+    Ok(Some(WriteKey { key: number(hash), name: number(name) }))
 }
 
 /// Reports whether a key is a string of a structured field (RFC 9651, 3.3.3). Each string has only one such form.
@@ -86,9 +81,7 @@ fn is_quoted(key: &[u8]) -> bool {
 
 fn number(hash: Sha256) -> u64 {
     let hash = hash.finalize();
-    hash.iter()
-        .take(8)
-        .fold(0, |number, byte| number << 8 | u64::from(*byte))
+    hash.iter().take(8).fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
 #[cfg(test)]
@@ -115,16 +108,7 @@ mod tests {
         let (longest, too_long) = (format!("{:?}", "k".repeat(253)), format!("{:?}", "k".repeat(254)));
         let quoted = [r#""k""#, r#""a b""#, r#""a\" \\""#, &longest];
         let bare = ["k", r#"""#, r#""k"#, r#""k\""#, r#""a"b""#, r#""\n""#, r#""k";a=1"#];
-        let refused = [
-            "",
-            r#""""#,
-            "a b",
-            r#""a b"#,
-            r#""a" "b""#,
-            "\"a\tb\"",
-            "\"ö\"",
-            &too_long,
-        ];
+        let refused = ["", r#""""#, "a b", r#""a b"#, r#""a" "b""#, "\"a\tb\"", "\"ö\"", &too_long];
         for (keys, is_accepted) in [(&quoted[..], true), (&bare[..], true), (&refused[..], false)] {
             for key in keys {
                 let headers = HeaderMap::from_iter([(KEY, HeaderValue::from_bytes(key.as_bytes()).unwrap())]);

@@ -93,10 +93,7 @@ pub(super) async fn add_members(State(api): State<Arc<Api>>, request: Request) -
         address: Some((node.host, node.port.unwrap_or(DEFAULT_PORT))),
         priority: node.priority,
     });
-    let wanted = MemberRequest::Add(
-        nodes.collect(),
-        if learner { Standing::Learner } else { Standing::Voter },
-    );
+    let wanted = MemberRequest::Add(nodes.collect(), if learner { Standing::Learner } else { Standing::Voter });
     carry_out(&api, wanted).await
 }
 
@@ -145,10 +142,6 @@ async fn carry_out(api: &Api, wanted: MemberRequest) -> Result<Response, Problem
     };
     let ended = api.shutdown.until_closing(change).await;
     let (roster, has_ended) = ended.unwrap_or_else(|| Err(MemberRequestError::Unknown(STOPS.to_owned())))?;
-    let status = if has_ended {
-        StatusCode::OK
-    } else {
-        StatusCode::ACCEPTED
-    };
+    let status = if has_ended { StatusCode::OK } else { StatusCode::ACCEPTED };
     Ok((status, axum::Json(roster)).into_response())
 }

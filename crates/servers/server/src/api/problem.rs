@@ -86,10 +86,7 @@ impl Problem {
     }
 
     fn with_detail(self, detail: &str) -> Problem {
-        Problem {
-            detail: Some(detail.to_owned()),
-            ..self
-        }
+        Problem { detail: Some(detail.to_owned()), ..self }
     }
 
     /// Adds that this refusal is final for its key. Callers need to be told, because in the IETF draft a 409 asks for a
@@ -104,10 +101,7 @@ impl Problem {
         } else {
             format!("{refusal}. This answer is final for its Idempotency-Key, so a new attempt needs a new key")
         };
-        Problem {
-            replayed,
-            ..self.with_detail(&detail)
-        }
+        Problem { replayed, ..self.with_detail(&detail) }
     }
 
     /// Returns the problem of a pop that could not be retried. `command` is the same pop with a key.
@@ -162,12 +156,7 @@ impl Problem {
     }
 
     pub(super) fn forbidden(detail: &str) -> Problem {
-        Problem::new(
-            StatusCode::FORBIDDEN,
-            "forbidden",
-            "The server does not accept this request",
-        )
-        .with_detail(detail)
+        Problem::new(StatusCode::FORBIDDEN, "forbidden", "The server does not accept this request").with_detail(detail)
     }
 
     pub(super) fn key_reused() -> Problem {
@@ -177,12 +166,8 @@ impl Problem {
     }
 
     pub(super) fn unavailable(detail: &str) -> Problem {
-        Problem::new(
-            StatusCode::SERVICE_UNAVAILABLE,
-            "unavailable",
-            "The cluster is unavailable, and nothing was done",
-        )
-        .with_detail(detail)
+        Problem::new(StatusCode::SERVICE_UNAVAILABLE, "unavailable", "The cluster is unavailable, and nothing was done")
+            .with_detail(detail)
     }
 
     pub(super) fn unknown(obstacles: Option<String>) -> Problem {
@@ -210,10 +195,7 @@ impl Problem {
         };
         let problem = Problem::new(status, name, "The queues refused the operation").with_detail(&error.to_string());
         match error {
-            QueueError::LabelTaken { qid: QueueId(qid) } => Problem {
-                qid: Some(qid),
-                ..problem
-            },
+            QueueError::LabelTaken { qid: QueueId(qid) } => Problem { qid: Some(qid), ..problem },
             QueueError::NoSuchQueue | QueueError::NoSuchLabel => problem.with_detail(&format!(
                 "{error}. Create one with create_queue: POST /v1/queues with {{\"label\": 7}} answers with its id"
             )),
@@ -252,10 +234,7 @@ impl IntoResponse for Problem {
         let status = StatusCode::from_u16(self.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
         let mut response = (status, axum::Json(self)).into_response();
         let headers = response.headers_mut();
-        headers.insert(
-            header::CONTENT_TYPE,
-            HeaderValue::from_static("application/problem+json"),
-        );
+        headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/problem+json"));
         match status {
             StatusCode::UNAUTHORIZED => {
                 drop(headers.insert(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer")))

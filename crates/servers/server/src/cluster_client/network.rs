@@ -167,11 +167,7 @@ async fn connect_directly(
 /// Waits before the next attempt to reach a node, unless the members change.
 async fn pause(book: &AddressBook, node: NodeId) {
     let mut changes = book.changes();
-    let _ = timeout(
-        if book.is_member(node) { PAUSE } else { FORMER_PAUSE },
-        changes.changed(),
-    )
-    .await;
+    let _ = timeout(if book.is_member(node) { PAUSE } else { FORMER_PAUSE }, changes.changed()).await;
 }
 
 /// Returns when another process than the connected one answers at an address. A replaced process may still run at a former address.

@@ -67,10 +67,7 @@ impl ClusterConfig {
             self.timing.election_max.0 / 1_000,
             self.timing.heartbeat.0 / 1_000,
         );
-        for feature in raft_core::Feature::ALL
-            .iter()
-            .filter(|feature| !self.features.has(**feature))
-        {
+        for feature in raft_core::Feature::ALL.iter().filter(|feature| !self.features.has(**feature)) {
             text += &format!("{} = false\n", feature.name());
         }
         if !self.fast_failover {

@@ -7,13 +7,7 @@ fn parsed(text: &str) -> Result<ClusterConfig, String> {
 }
 
 fn local(nodes: usize, made_ms: u64) -> String {
-    new_cluster_toml(
-        &free_addresses(nodes).unwrap(),
-        made_ms,
-        StorageKind::Sqlite,
-        Encryption::AcrossMachines,
-    )
-    .unwrap()
+    new_cluster_toml(&free_addresses(nodes).unwrap(), made_ms, StorageKind::Sqlite, Encryption::AcrossMachines).unwrap()
 }
 
 /// Replaces a part of a valid file. Returns the error.
@@ -50,10 +44,7 @@ fn extensions_and_priorities_are_read_and_reach_a_joiner() {
         assert_eq!(config.features, Features::default().with(Feature::PreVote, false));
         assert_eq!([config.nodes[0].priority, config.nodes[1].priority], [50, 90]);
     }
-    assert_eq!(
-        with("id = 2", "id = 2\npriority = 101"),
-        "node 2: priority must be 0 to 100"
-    );
+    assert_eq!(with("id = 2", "id = 2\npriority = 101"), "node 2: priority must be 0 to 100");
     assert!(with("[timing]", "[extensions]\nprevote = true\n[timing]").contains("use pre_vote, "));
 }
 
@@ -64,10 +55,7 @@ fn a_cluster_that_other_machines_reach_has_a_token() {
     let addresses = [("node-1".to_owned(), 7101), ("node-2".to_owned(), 7101)];
     let config = parsed(&new_cluster_toml(&addresses, 1, StorageKind::Log, Encryption::Off).unwrap()).unwrap();
     assert!(config.http_token.is_some());
-    assert_eq!(
-        (config.nodes[1].host.as_str(), config.storage),
-        ("node-2", StorageKind::Log)
-    );
+    assert_eq!((config.nodes[1].host.as_str(), config.storage), ("node-2", StorageKind::Log));
 }
 
 /// Only a URL has brackets around an IPv6 address.
@@ -79,21 +67,12 @@ fn hosts_have_the_form_that_connections_need() {
         ("::1", "::1", "[::1]:7101"),
         ("[::1]", "::1", "[::1]:7101"),
     ] {
-        let text = new_cluster_toml(
-            &[(host.to_owned(), 7101)],
-            1,
-            StorageKind::Log,
-            Encryption::AcrossMachines,
-        );
+        let text = new_cluster_toml(&[(host.to_owned(), 7101)], 1, StorageKind::Log, Encryption::AcrossMachines);
         let config = parsed(&text.unwrap()).unwrap();
         assert_eq!(config.tls.is_some(), host == "one");
         let node = &config.nodes[0];
         assert_eq!((node.name(), node.address().as_str()), (name, address));
-        assert_eq!(
-            config.http_token.is_none(),
-            host != "one",
-            "only `one` is another machine"
-        );
+        assert_eq!(config.http_token.is_none(), host != "one", "only `one` is another machine");
     }
     for host in ["one:7101", "[one]", "[::1", "::1::"] {
         let why = with("host = \"127.0.0.1\"", &format!("host = \"{host}\""));
@@ -104,16 +83,8 @@ fn hosts_have_the_form_that_connections_need() {
 #[test]
 fn a_section_for_tls_never_means_plaintext() {
     let section = |keys: &str| with("# [tls]\n", &format!("[tls]\n{keys}\n"));
-    for keys in [
-        "",
-        "from_secret = false",
-        "key = \"a\"",
-        "from_secret = true\nauthority = \"a\"",
-    ] {
-        assert!(
-            section(keys).starts_with("tls: use either from_secret = true, or"),
-            "{keys}"
-        );
+    for keys in ["", "from_secret = false", "key = \"a\"", "from_secret = true\nauthority = \"a\""] {
+        assert!(section(keys).starts_with("tls: use either from_secret = true, or"), "{keys}");
     }
     assert_eq!(section("from_secret = true"), "accepted");
     for secret in ["# ", "secret = \"my own secret of some length\"\n# "] {
@@ -146,16 +117,10 @@ fn an_error_is_one_line() {
     let zero = format!("{}: id = 0 is not possible: use 1 to {MEMBERS_MAX}", line_of("id = 1"));
     assert_eq!(with("id = 1", "id = 0"), zero);
     let unknown = with("storage = \"sqlite\"", "storrage = \"sqlite\"");
-    let expected = format!(
-        "{}: unknown field `storrage`, expected one of `name`",
-        line_of("storage = ")
-    );
+    let expected = format!("{}: unknown field `storrage`, expected one of `name`", line_of("storage = "));
     assert!(unknown.starts_with(&expected), "{unknown}");
     let storage = with("storage = \"sqlite\"", "storage = \"tape\"");
-    let expected = format!(
-        "{}: unknown storage \"tape\": use sqlite, log or memory",
-        line_of("storage = ")
-    );
+    let expected = format!("{}: unknown storage \"tape\": use sqlite, log or memory", line_of("storage = "));
     assert!(storage.starts_with(&expected), "{storage}");
     assert_eq!(
         with("host = \"127.0.0.1\"", "host = \"a b\""),

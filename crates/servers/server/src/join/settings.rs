@@ -31,9 +31,7 @@ pub struct Entrance {
 /// # Errors
 /// No node answers, or the secret is not that of their cluster.
 pub fn fetch_config(contacts: &[(String, u16)], entrance: &Entrance, file: &Path) -> Result<ClusterConfig, String> {
-    let contacts = contacts
-        .iter()
-        .map(|(host, port)| Member::at(NodeId::NOBODY, host.clone(), *port));
+    let contacts = contacts.iter().map(|(host, port)| Member::at(NodeId::NOBODY, host.clone(), *port));
     let contacts: Vec<Member> = contacts.collect();
     let ask = async |contact: &Member| {
         let fetched = fetch(contact, entrance, file).await;
@@ -51,20 +49,14 @@ pub(super) async fn fetch(
 ) -> Result<(String, ClusterConfig), String> {
     let (text, source) = match &entrance.secret_file {
         Some(file) => (system::read_short(file)?, file.display().to_string()),
-        None => (
-            std::env::var(SECRET_VARIABLE).unwrap_or_default(),
-            SECRET_VARIABLE.to_owned(),
-        ),
+        None => (std::env::var(SECRET_VARIABLE).unwrap_or_default(), SECRET_VARIABLE.to_owned()),
     };
     let secret = format!("secret = {}\n", quoted(&secret_in(&text)));
     let folder = system::folder_of(file);
     let parse = |text: &str| ClusterConfig::parse(text, folder).map_err(|error| error.to_string());
     let advice =
         "Copy the line `secret = \"…\"` from the cluster.toml of a member into a file, and name it with --secret-file";
-    let placeholder = Member {
-        id: NodeId(1),
-        ..contact.clone()
-    };
+    let placeholder = Member { id: NodeId(1), ..contact.clone() };
     let stand_in = format!("{secret}name = \"?\"\nmade_ms = 0\n[[node]]\n{}", placeholder.to_toml());
     let plain = parse(&stand_in).map_err(|_| format!("{source} is too short for a secret. {advice}"))?;
     let has_secret = !plain.secret.is_empty();
@@ -79,15 +71,11 @@ pub(super) async fn fetch(
         },
         None if contact.is_local() => ask(plain, contact).await,
         None => {
-            return Err(format!(
-                "{source} does not have the secret of an encrypted cluster. {advice}. {PLAIN_ADVICE}"
-            ));
+            return Err(format!("{source} does not have the secret of an encrypted cluster. {advice}. {PLAIN_ADVICE}"));
         }
     };
-    let files_advice = format!(
-        "If the cluster has certificates from files, copy its cluster.toml to {}",
-        file.display()
-    );
+    let files_advice =
+        format!("If the cluster has certificates from files, copy its cluster.toml to {}", file.display());
     let settings = asked.map_err(|why| match why.0.as_str() {
         NO_TLS => format!("it does not use TLS. {PLAIN_ADVICE}"),
         dial::USES_TLS if entrance.no_tls => "it uses TLS: leave --no-tls out".to_owned(),

@@ -39,9 +39,7 @@ pub(super) async fn survey(config: &ClusterConfig, wish: &Wish, roster: &Roster)
             found.remote.insert(member.id);
         }
     }
-    let asked = members
-        .iter()
-        .filter(|member| found.neighbours.contains(&member.id) || wish.id == Some(member.id));
+    let asked = members.iter().filter(|member| found.neighbours.contains(&member.id) || wish.id == Some(member.id));
     let listening = join_all(asked.map(|member| async move {
         let connected = timeout(ANSWER_MAX, TcpStream::connect((member.name(), member.port))).await;
         matches!(connected, Ok(Ok(_))).then_some(member.id)

@@ -49,9 +49,7 @@ impl Token {
     }
 
     fn is_in(&self, text: &str, separator: char, prefix: &str) -> bool {
-        let mut given = text
-            .split(separator)
-            .filter_map(|field| field.trim().strip_prefix(prefix));
+        let mut given = text.split(separator).filter_map(|field| field.trim().strip_prefix(prefix));
         // Comparing hashes takes a time that reveals nothing about the token.
         given.any(|given| Sha256::digest(given) == Sha256::digest(&self.text))
     }

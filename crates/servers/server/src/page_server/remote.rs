@@ -72,10 +72,7 @@ async fn connect(config: &ClusterConfig, node: &Member, start: Option<&RemoteSta
         match dial::connect(config, node, ConnectionRole::Observer).await {
             Err(_) if since.elapsed() < START_MAX => sleep(PAUSE).await,
             Err(Refusal(why)) => {
-                let why = format!(
-                    "{} does not answer ({why}). Start the node on that machine",
-                    node.address()
-                );
+                let why = format!("{} does not answer ({why}). Start the node on that machine", node.address());
                 return Err(Refusal(why));
             }
             Ok(socket) => return Ok(socket),

@@ -42,18 +42,12 @@ pub fn serve_alone(
     let mut router = Router::new().route(&format!("/{}", site_file::NAME), get(one_file));
     if let Some(run) = run {
         // A header can only contain ASCII characters.
-        let name: String = run
-            .name
-            .chars()
-            .map(|letter| if letter.is_ascii_graphic() { letter } else { '_' })
-            .collect();
+        let name: String =
+            run.name.chars().map(|letter| if letter.is_ascii_graphic() { letter } else { '_' }).collect();
         let name = HeaderValue::from_str(&name).map_err(|error| error.to_string())?;
         let bytes = Arc::new(run.bytes);
         let headers = [
-            (
-                header::CONTENT_TYPE,
-                HeaderValue::from_static("application/octet-stream"),
-            ),
+            (header::CONTENT_TYPE, HeaderValue::from_static("application/octet-stream")),
             (header::CACHE_CONTROL, HeaderValue::from_static("no-store")),
             (header::HeaderName::from_static("x-file-name"), name),
         ];

@@ -46,11 +46,7 @@ impl Witness {
         }
         self.due = now + self.interval;
         let envelope = Envelope {
-            message: MessageId {
-                from: self.id,
-                boot: 0,
-                number: 0,
-            },
+            message: MessageId { from: self.id, boot: 0, number: 0 },
             epoch: Epoch::default(),
             sent_at: raft_core::Instant(0),
             deliver_at: raft_core::Instant(0),
@@ -91,10 +87,7 @@ pub(super) fn wait(directory: &Directory, mut members: Vec<NodeId>) -> Result<Op
         loop {
             let mut search = Search::default();
             let leader = search.find_leader(&directory.book).await.map(|(_, roster)| roster);
-            let changed = search
-                .rosters
-                .into_values()
-                .filter(|roster| roster.configuration_index > 0);
+            let changed = search.rosters.into_values().filter(|roster| roster.configuration_index > 0);
             let latest = changed.max_by_key(|roster| roster.configuration_index);
             let lists_me = |roster: &Roster| roster.member(me).is_some();
             match (leader, latest) {
@@ -130,11 +123,7 @@ fn explanation(directory: &Directory, members: &[NodeId]) -> String {
     let advice = if members.contains(&me.id) {
         "Start the members that have data".to_owned()
     } else {
-        format!(
-            "It was removed: stop it, or bring it back with `ftq client members add {}={}`",
-            me.id.0,
-            me.address()
-        )
+        format!("It was removed: stop it, or bring it back with `ftq client members add {}={}`", me.id.0, me.address())
     };
     format!(
         "this node has no data and waits, because the members of its cluster have changed to {}. {advice}. {START_EMPTY}",

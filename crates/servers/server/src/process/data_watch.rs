@@ -39,35 +39,18 @@ impl DataWatch {
     pub(super) fn start(folder: PathBuf, storage: StorageKind) -> DataWatch {
         let database = Files::REAL.database_in(&folder);
         let paths = match storage {
-            StorageKind::Sqlite => vec![
-                database.path.clone(),
-                database.log(),
-                folder.join(sqlite::PROMISED_FILE),
-            ],
-            StorageKind::Log => Vec::from_iter(
-                LOG_FILES
-                    .into_iter()
-                    .chain([FLUSHED_FILE])
-                    .map(|name| folder.join(name)),
-            ),
+            StorageKind::Sqlite => vec![database.path.clone(), database.log(), folder.join(sqlite::PROMISED_FILE)],
+            StorageKind::Log => {
+                Vec::from_iter(LOG_FILES.into_iter().chain([FLUSHED_FILE]).map(|name| folder.join(name)))
+            }
             StorageKind::Memory => Vec::new(),
         };
         // Opening and closing the database would release the locks of SQLite, so only its metadata is read.
         let files = paths.into_iter().filter_map(|path| {
             let found = fs::metadata(&path).ok()?;
-            Some(WatchedFile {
-                id: os::file_id(&found),
-                bytes_min: (path == database.path).then_some(0),
-                path,
-            })
+            Some(WatchedFile { id: os::file_id(&found), bytes_min: (path == database.path).then_some(0), path })
         });
-        DataWatch {
-            files: files.collect(),
-            folder,
-            storage,
-            flushes: None,
-            due: Instant::now(),
-        }
+        DataWatch { files: files.collect(), folder, storage, flushes: None, due: Instant::now() }
     }
 
     /// Returns when the next check is due.
@@ -108,9 +91,7 @@ impl DataWatch {
         if flushes < std::mem::replace(&mut self.flushes, flushes) {
             return Err(overwritten(&counter));
         }
-        let flushed_bytes = flushes
-            .filter(|_| self.storage == StorageKind::Log)
-            .map(Flushed::bytes_of);
+        let flushed_bytes = flushes.filter(|_| self.storage == StorageKind::Log).map(Flushed::bytes_of);
         let lengths = LOG_FILES.map(|name| fs::metadata(self.folder.join(name)).map_or(u64::MAX, |file| file.len()));
         if flushed_bytes.is_some_and(|flushed| lengths.iter().all(|length| *length < flushed)) {
             return Err(format!("the log in {} was overwritten", self.folder.display()));

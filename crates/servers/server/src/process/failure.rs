@@ -39,9 +39,7 @@ impl Process<'_> {
     pub(super) fn died(&self, message: String) -> String {
         // The process can outlive its node by some seconds, until its log is read. Clients and `/health` get the reason meanwhile.
         self.context.directory.waits.send_replace(Some(message.clone()));
-        let died = FromNode::Died {
-            message: message.clone(),
-        };
+        let died = FromNode::Died { message: message.clone() };
         self.post(Batch::of(Instant(0), died));
         message
     }

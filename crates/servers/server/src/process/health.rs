@@ -48,11 +48,7 @@ async fn health(State(context): State<Arc<ConnectionContext>>) -> String {
 fn ok_with_warning(context: &ConnectionContext) -> String {
     let directory = &context.directory;
     let has_leader = directory.status().is_some_and(|status| status.leader.is_some());
-    let remedy = if has_leader && directory.book.config.storage != StorageKind::Memory {
-        KEEP_THIS_SIDE
-    } else {
-        ""
-    };
+    let remedy = if has_leader && directory.book.config.storage != StorageKind::Memory { KEEP_THIS_SIDE } else { "" };
     let strangers = unavailable::summary(directory.book.histories.others());
     let warning = directory.why_apart().or(strangers.map(|why| why + remedy));
     let warning = context.stalls.warning(Instant::now()).or(warning);

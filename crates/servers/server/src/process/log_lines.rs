@@ -46,10 +46,7 @@ pub(super) fn runs(config: &ClusterConfig, me: &Member, address: SocketAddr) {
         None => format!("http://{address}"),
     };
     tracing::info!(%address, "{} runs", me.id);
-    tracing::info!(
-        "its state is in {} and at {url}/health/state",
-        state_file(&config.folder, me.id).display()
-    );
+    tracing::info!("its state is in {} and at {url}/health/state", state_file(&config.folder, me.id).display());
     tracing::info!("its events are in {}", activity_file(&config.folder, me.id).display());
 }
 
@@ -61,10 +58,7 @@ pub(super) struct EventLog {
 
 impl EventLog {
     pub(super) fn new(storage: StorageKind) -> EventLog {
-        EventLog {
-            roles: Roles::default(),
-            storage,
-        }
+        EventLog { roles: Roles::default(), storage }
     }
 
     /// Logs the events of a report, in their order.
@@ -113,10 +107,9 @@ impl EventLog {
             }
             Event::SnapshotTooLarge { .. } => tracing::warn!("{event}"),
             // The debug file has the smaller factors, which any busy moment causes.
-            Event::Leadership(LeadershipEvent::TimeoutsStretched {
-                tenths: 30..,
-                cause: Some(_),
-            }) => tracing::info!("{event}"),
+            Event::Leadership(LeadershipEvent::TimeoutsStretched { tenths: 30.., cause: Some(_) }) => {
+                tracing::info!("{event}")
+            }
             _ => {}
         }
     }

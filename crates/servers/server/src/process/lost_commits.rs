@@ -64,9 +64,8 @@ impl CommitGuard {
             && let Message::AppendEntries(append) = envelope.frame
         {
             let indexes = (append.prev_log_index.0..committed.index.0).map(|previous| LogIndex(previous + 1));
-            let mut pairs = indexes
-                .zip(&append.entries)
-                .filter_map(|(index, theirs)| Some((view.entry(index)?, theirs)));
+            let mut pairs =
+                indexes.zip(&append.entries).filter_map(|(index, theirs)| Some((view.entry(index)?, theirs)));
             if pairs.any(|(ours, theirs)| ours.term == theirs.term && ours != theirs) {
                 self.rival = Some(peer);
             }
@@ -109,13 +108,7 @@ impl CommitGuard {
 }
 
 fn ignores_leader(event: &NodeEvent) -> bool {
-    matches!(
-        event,
-        NodeEvent::Raft(Event::Ignored {
-            reason: IgnoreReason::ContradictsCommitted { .. },
-            ..
-        })
-    )
+    matches!(event, NodeEvent::Raft(Event::Ignored { reason: IgnoreReason::ContradictsCommitted { .. }, .. }))
 }
 
 /// Saves the data of a node that must end, and then removes it. Returns why the node ends.
@@ -123,9 +116,7 @@ pub(super) fn start_over(context: &ConnectionContext) -> String {
     let removed = save(context).and_then(|warning| {
         let files = Files::REAL;
         files.remove(&files.set_aside(&context.config.folder_of(context.me))?)?;
-        Ok(format!(
-            "its log differs from that of its leader, so it has to catch up. Start it again; {warning}"
-        ))
+        Ok(format!("its log differs from that of its leader, so it has to catch up. Start it again; {warning}"))
     });
     removed.unwrap_or_else(|why| why)
 }

@@ -23,10 +23,7 @@ pub(super) fn follow_directory(context: &ConnectionContext, run_loop: &mut RunLo
 /// Lets the node name its history and the disks that it admits, when it leads.
 pub(super) fn allow_naming(run_loop: &mut RunLoop<ProcessPlatform>) -> Result<(), String> {
     // The seed of the node may come from a page, and so be the same in another cluster.
-    let naming = Naming {
-        nonce: u64::from_le_bytes(system::random()?),
-        is_understood: true,
-    };
+    let naming = Naming { nonce: u64::from_le_bytes(system::random()?), is_understood: true };
     give(run_loop, NodeInput::NameDisks(true));
     give(run_loop, NodeInput::NameHistory(Some(naming)));
     Ok(())
@@ -37,10 +34,7 @@ pub(super) fn allow_recovery_in_memory(run_loop: &mut RunLoop<ProcessPlatform>) 
     let options = run_loop.node.options();
     let is_founded = options.empty_disk == EmptyDisk::Wiped || run_loop.node.view().last_index() > LogIndex::ZERO;
     if is_founded && options.empty_disk != EmptyDisk::InMemory {
-        let options = Options {
-            empty_disk: EmptyDisk::InMemory,
-            ..options.clone()
-        };
+        let options = Options { empty_disk: EmptyDisk::InMemory, ..options.clone() };
         set_options(run_loop, options);
     }
 }
@@ -56,13 +50,7 @@ pub(super) fn end_wait_of_new_node(run_loop: &mut RunLoop<ProcessPlatform>) {
         let timing = run_loop.node.core().config().timing;
         give(run_loop, NodeInput::SetTiming(timing));
         // The boot has taken the disk for a wiped one.
-        set_options(
-            run_loop,
-            Options {
-                empty_disk: EmptyDisk::New,
-                ..options
-            },
-        );
+        set_options(run_loop, Options { empty_disk: EmptyDisk::New, ..options });
     }
 }
 

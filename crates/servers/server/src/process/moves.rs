@@ -32,10 +32,7 @@ pub(super) fn open_gate(config: &ClusterConfig, id: NodeId, is_empty: bool) -> R
         Files::REAL.remove(&file)?;
     }
     let served_at = system::read_short(&file).unwrap_or_default();
-    Ok(Gate::new(
-        u64::from_le_bytes(system::random()?),
-        served_at.lines().map(str::to_owned).collect(),
-    ))
+    Ok(Gate::new(u64::from_le_bytes(system::random()?), served_at.lines().map(str::to_owned).collect()))
 }
 
 /// Tells the gate the state of the node, and stores the addresses at which it has served.

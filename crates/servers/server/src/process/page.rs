@@ -47,10 +47,7 @@ pub(super) fn attach(run_loop: &mut RunLoop<ProcessPlatform>, boot: &Boot, confi
         dropped_bytes: 0,
         wall_ms: 0.0,
     };
-    run_loop.messages.push(FromNode::Booted {
-        storage: storage(config),
-        recovery,
-    });
+    run_loop.messages.push(FromNode::Booted { storage: storage(config), recovery });
     if view.role == Role::Leader {
         run_loop.messages.push(FromNode::Leading { term: view.term });
     }
@@ -59,24 +56,13 @@ pub(super) fn attach(run_loop: &mut RunLoop<ProcessPlatform>, boot: &Boot, confi
 /// Detaches the page. The node keeps running in real time, with the timers of `cluster.toml` and without faults of its links.
 pub(super) fn detach(run_loop: &mut RunLoop<ProcessPlatform>, config: &ClusterConfig, level: StreamLevel) {
     let wall_ms = run_loop.platform.wall_ms();
-    let real_time = ClockSetting {
-        rate: 1.0,
-        until: None,
-        ..run_loop.clock.setting(wall_ms)
-    };
+    let real_time = ClockSetting { rate: 1.0, until: None, ..run_loop.clock.setting(wall_ms) };
     run_loop.clock.set(real_time);
     let now = run_loop.clock.now(wall_ms);
-    let peers = run_loop
-        .node
-        .links()
-        .map(|(peer, _)| peer)
-        .chain(run_loop.node.cut_inbound());
+    let peers = run_loop.node.links().map(|(peer, _)| peer).chain(run_loop.node.cut_inbound());
     let links = peers.flat_map(|peer| {
         let settings = LinkSettings::PERFECT;
-        [
-            NodeInput::SetLink { peer, settings },
-            NodeInput::SetInbound { peer, cut: false },
-        ]
+        [NodeInput::SetLink { peer, settings }, NodeInput::SetInbound { peer, cut: false }]
     });
     let links: Vec<NodeInput> = links.collect();
     let node = [NodeInput::SetPaused(false), NodeInput::SetTiming(config.timing)];
@@ -88,8 +74,5 @@ pub(super) fn detach(run_loop: &mut RunLoop<ProcessPlatform>, config: &ClusterCo
 
 /// Returns what a page shows about the storage of the node.
 pub(super) fn storage(config: &ClusterConfig) -> Storage {
-    Storage::Process {
-        pid: std::process::id(),
-        in_memory: config.storage == StorageKind::Memory,
-    }
+    Storage::Process { pid: std::process::id(), in_memory: config.storage == StorageKind::Memory }
 }

@@ -50,12 +50,10 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     if let Some(data) = &options.data {
         config.folder.clone_from(data);
     }
-    config
-        .contacts
-        .extend(options.join.iter().map(|join| join.contact.clone()));
+    config.contacts.extend(options.join.iter().map(|join| join.contact.clone()));
     if options.never_founds && config.storage == StorageKind::Memory {
         return Err(
-            "with storage = \"memory\", each start of all nodes founds the cluster: leave --never-found out".to_owned(),
+            "with storage = \"memory\", each start of all nodes founds the cluster: leave --never-found out".to_owned()
         );
     }
     let mut config = Arc::new(config);
@@ -87,9 +85,8 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
     let permission = Some(Permission::of(&options.config, me.id)).filter(Permission::is_held);
     let (empty_disk, trace) = empty_disk(&book, me.id, options, state.as_ref(), is_empty, permission.is_some())?;
     // The book now has the answers of the other nodes, too.
-    let other_members = before
-        .or_else(|| other_members(&book, None))
-        .filter(|_| is_empty && config.member(me.id).is_ok());
+    let other_members =
+        before.or_else(|| other_members(&book, None)).filter(|_| is_empty && config.member(me.id).is_ok());
     let folder = Files::REAL.open(&config.folder_of(me.id), me.id, config.storage)?;
     let listener = listener
         .map_or_else(|| TcpListener::bind(address), Ok)
@@ -106,17 +103,7 @@ pub(super) fn prepare(options: &Options) -> Result<Prepared, String> {
  _ => why,
  }
 })?;
-    Ok(Prepared {
-        book,
-        me,
-        folder,
-        address,
-        listener,
-        empty_disk,
-        other_members,
-        trace,
-        permission,
-    })
+    Ok(Prepared { book, me, folder, address, listener, empty_disk, other_members, trace, permission })
 }
 
 /// Returns the advice for a folder whose node runs from another one. Marks this folder if the other has gone on from its state. If the
@@ -165,9 +152,7 @@ fn neighbours_with_entries(config: &ClusterConfig, id: NodeId) -> impl Iterator<
     Store::of(config).nodes().into_iter().filter(move |other| {
         let folder = config.folder_of(*other);
         let has_served = folder.join(ADDRESSES).exists()
-            || Store::of(config)
-                .last_state(*other)
-                .is_some_and(|it| it.last_index > LogIndex::ZERO);
+            || Store::of(config).last_state(*other).is_some_and(|it| it.last_index > LogIndex::ZERO);
         *other != id && has_served && !Files::REAL.kinds_in(&folder).is_empty()
     })
 }
@@ -178,20 +163,8 @@ fn other_members(book: &AddressBook, state: Option<&State>) -> Option<Vec<NodeId
     let in_book: BTreeSet<NodeId> = book.members().iter().map(|node| node.id).collect();
     let in_state = state
         .filter(|state| state.configuration_index > LogIndex::ZERO)
-        .map(|state| {
-            state
-                .voters
-                .iter()
-                .chain(&state.next_voters)
-                .chain(&state.learners)
-                .copied()
-                .collect()
-        });
-    [in_book]
-        .into_iter()
-        .chain(in_state)
-        .find(|members| *members != founders)
-        .map(Vec::from_iter)
+        .map(|state| state.voters.iter().chain(&state.next_voters).chain(&state.learners).copied().collect());
+    [in_book].into_iter().chain(in_state).find(|members| *members != founders).map(Vec::from_iter)
 }
 
 /// Reports whether the files of a node are from a start without data, which did not get as far as a change of the members.
@@ -209,19 +182,13 @@ fn identify(config: &Arc<ClusterConfig>, options: &Options) -> Result<(Member, O
     let known = match options.id {
         Some(id) if has_run(id) => Some(config.node(id).map_err(|error| error.to_string())?),
         Some(_) if options.join.is_some() => None,
-        Some(id) => Some(
-            config
-                .node(id)
-                .map_err(|error| format!("{error}. A further node needs --join HOST"))?,
-        ),
+        Some(id) => Some(config.node(id).map_err(|error| format!("{error}. A further node needs --join HOST"))?),
         None => join::earlier_node(config, options.join.as_ref())?,
     };
     match (known, &options.join) {
         (Some(node), Some(join)) => join.relocate(config, node, options.listen),
         (Some(node), None) => Ok((node, None)),
-        (None, Some(join)) => join
-            .enter(config, options.id, options.listen)
-            .map(|(node, port)| (node, Some(port))),
+        (None, Some(join)) => join.enter(config, options.id, options.listen).map(|(node, port)| (node, Some(port))),
         (None, None) => Err("name the node with --id N, or start a further one with --join HOST".to_owned()),
     }
 }
@@ -257,21 +224,11 @@ fn empty_disk(
     let mut leader = None;
     if is_empty {
         leader = system::block_on(async {
-            timeout(ASK_MAX, search.find_leader(book))
-                .await
-                .ok()
-                .flatten()
-                .map(|(_, roster)| roster)
+            timeout(ASK_MAX, search.find_leader(book)).await.ok().flatten().map(|(_, roster)| roster)
         })?;
     }
-    let founded: Vec<_> = leader
-        .iter()
-        .chain(search.rosters.values())
-        .filter(|roster| roster.has_entries())
-        .collect();
-    founded
-        .iter()
-        .try_for_each(|roster| join::check_founders(config, roster))?;
+    let founded: Vec<_> = leader.iter().chain(search.rosters.values()).filter(|roster| roster.has_entries()).collect();
+    founded.iter().try_for_each(|roster| join::check_founders(config, roster))?;
     let is_new = is_new && !had_entries;
     let has_run = !is_new && (had_entries || book.members() != config.nodes) && config.storage != StorageKind::Memory;
     if has_run && had_entries && is_empty {

@@ -40,9 +40,7 @@ pub(super) async fn check_claimed_addresses(directory: &Directory) {
     loop {
         sleep(INTERVAL).await;
         for reached in directory.reached() {
-            let claimed = directory
-                .latest(reached.id)
-                .filter(|it| it.address() != reached.address());
+            let claimed = directory.latest(reached.id).filter(|it| it.address() != reached.address());
             if checked.set(reached.id, claimed.as_ref())
                 && let Some(claimed) = claimed
                 && let Err(why) = dial::connect(&directory.book.config, &claimed, ConnectionRole::Client).await

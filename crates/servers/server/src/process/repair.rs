@@ -53,10 +53,7 @@ pub(super) fn prepare_and_repair(options: &Options) -> Result<Prepared, String> 
             drop(lock);
             prepared = prepare(options)?;
         } else {
-            prepared.folder.disk = Box::new(ReadAhead {
-                read: Some(read),
-                disk: prepared.folder.disk,
-            });
+            prepared.folder.disk = Box::new(ReadAhead { read: Some(read), disk: prepared.folder.disk });
         }
     }
     if prepared.folder.had_data {
@@ -97,9 +94,7 @@ fn check_leader(leader: &Roster, founders: &[NodeId], id: NodeId, damage: &Damag
     if leader.founders != founders {
         Err("the cluster of the leader has other founders".to_owned())
     } else if let Some(ours) = damage.epoch.filter(|ours| *ours != theirs) {
-        Err(format!(
-            "its data belongs to epoch {ours}, and the leader is in epoch {theirs}"
-        ))
+        Err(format!("its data belongs to epoch {ours}, and the leader is in epoch {theirs}"))
     } else if damage.name.is_some() && damage.name != leader.history {
         Err("its data belongs to another history than that of the leader".to_owned())
     } else if leader.member(id).is_none() {

@@ -110,11 +110,7 @@ impl Roles {
     }
 
     fn stand(&mut self, role: Role, term: Term, needed: usize, now: Instant) -> Option<String> {
-        let next = Position {
-            role,
-            term,
-            leader: None,
-        };
+        let next = Position { role, term, leader: None };
         let failed = self.attempt.replace(Tally { role, votes: 1, needed });
         let is_again = self.position.is_some_and(|position| position.role == role);
         if !is_again && self.search.changes < CHANGES_MAX {
@@ -128,26 +124,14 @@ impl Roles {
             return None;
         }
         self.search.tally = Some(failed);
-        let why = if self.is_rejoining {
-            ". New nodes vote only when enough founders run"
-        } else {
-            ""
-        };
+        let why = if self.is_rejoining { ". New nodes vote only when enough founders run" } else { "" };
         Some(format!(
             "this node is still a candidate, {} {}: it got {} of the {} {} that it needs{why}",
-            if role == Role::Candidate {
-                "now in"
-            } else {
-                "and stays in"
-            },
+            if role == Role::Candidate { "now in" } else { "and stays in" },
             term_name(term),
             failed.votes,
             failed.needed,
-            if failed.role == Role::Candidate {
-                "votes"
-            } else {
-                "pre-votes"
-            },
+            if failed.role == Role::Candidate { "votes" } else { "pre-votes" },
         ))
     }
 
@@ -204,11 +188,7 @@ mod tests {
     }
 
     fn round() -> impl Strategy<Value = Round> {
-        prop_oneof![
-            (1..3_u8).prop_map(Round::PreVotes),
-            (1..3_u8).prop_map(Round::Votes),
-            Just(Round::OtherStands)
-        ]
+        prop_oneof![(1..3_u8).prop_map(Round::PreVotes), (1..3_u8).prop_map(Round::Votes), Just(Round::OtherStands)]
     }
 
     /// One of five nodes, with a round every 200 ms.
@@ -220,11 +200,7 @@ mod tests {
 
     impl Log {
         fn new() -> Log {
-            Log {
-                roles: Roles::default(),
-                now: Instant::now(),
-                term: Term(0),
-            }
+            Log { roles: Roles::default(), now: Instant::now(), term: Term(0) }
         }
 
         fn line(&mut self, event: &Event) -> Option<String> {
@@ -253,10 +229,7 @@ mod tests {
     #[test]
     fn an_hour_without_a_majority_has_about_a_line_a_minute() {
         for (rounds, expected) in [
-            (
-                &[Round::PreVotes(1)][..],
-                "and stays in term 0: it got 1 of the 3 pre-votes",
-            ),
+            (&[Round::PreVotes(1)][..], "and stays in term 0: it got 1 of the 3 pre-votes"),
             (&[Round::Votes(1)], ": it got 1 of the 3 votes"),
             (&[Round::Votes(2), Round::OtherStands], ": it got 2 of the 3 votes"),
         ] {

@@ -45,11 +45,7 @@ async fn check_for_ever(directory: &Directory) {
         let is_in_doubt = (standing == Standing::Outside) != directory.is_removed();
         // In a large cluster, the questions of all nodes would disturb the election.
         let is_urgent = status.leader.is_none() && !directory.is_removed() && roster.members.len() <= SMALL_CLUSTER;
-        let pause = if is_urgent {
-            INTERVAL
-        } else {
-            PAUSE_MIN.max(INTERVAL * roster.members.len() as u32)
-        };
+        let pause = if is_urgent { INTERVAL } else { PAUSE_MIN.max(INTERVAL * roster.members.len() as u32) };
         if !is_led_voter && !is_in_doubt && asked.elapsed() < pause {
             continue;
         }
@@ -92,9 +88,7 @@ fn explain(directory: &Directory, mut search: Search) {
         directory.explain(directory.why_apart());
         return;
     }
-    search
-        .rosters
-        .extend(directory.roster().map(|own| (directory.me.id, own)));
+    search.rosters.extend(directory.roster().map(|own| (directory.me.id, own)));
     let answers = Vec::from_iter(search.rosters.values().map(|roster| Answer {
         id: NodeId(roster.answered_by),
         can_vote: !roster.withholds_vote,
@@ -110,9 +104,7 @@ fn explain(directory: &Directory, mut search: Search) {
     let later = latest.filter(|roster| roster.configuration_index > status.configuration_index.0);
     let wait = Wait {
         reason: directory.reason(),
-        members: &later.map_or(status.configuration, |roster| {
-            Configuration::of_voters(&roster.voters())
-        }),
+        members: &later.map_or(status.configuration, |roster| Configuration::of_voters(&roster.voters())),
         answers: &answers,
         strangers: &Vec::from_iter(directory.book.histories.others().into_keys()),
         is_in_memory: directory.book.config.storage == StorageKind::Memory,
@@ -129,17 +121,12 @@ fn explain(directory: &Directory, mut search: Search) {
 pub(super) fn note_refusals(directory: &Directory, report: &Report) {
     for (_, reported) in &report.events {
         match reported {
-            NodeEvent::Dropped {
-                from,
-                why: DropReason::OtherHistory { is_certain: true },
-                ..
-            } => {
+            NodeEvent::Dropped { from, why: DropReason::OtherHistory { is_certain: true }, .. } => {
                 directory.book.histories.record_other_name(*from);
             }
-            NodeEvent::Dropped {
-                why: DropReason::OtherDisk,
-                ..
-            } if !report.status.is_rejoining => directory.set_displaced(&Reason::Replaced.to_string(), false),
+            NodeEvent::Dropped { why: DropReason::OtherDisk, .. } if !report.status.is_rejoining => {
+                directory.set_displaced(&Reason::Replaced.to_string(), false)
+            }
             _ => {}
         }
     }

@@ -53,12 +53,7 @@ async fn hand_over(context: &ConnectionContext) {
 
 async fn transfer(context: &ConnectionContext) {
     loop {
-        match ask_node(
-            context,
-            Request::Admin(Box::new(AdminRequest::TransferLeadership(None))),
-        )
-        .await
-        {
+        match ask_node(context, Request::Admin(Box::new(AdminRequest::TransferLeadership(None)))).await {
             Some(Reply::Busy) | None => sleep(PAUSE).await,
             Some(Reply::Admin(Err(why))) => return tracing::info!("this node stops without a successor: {why}"),
             Some(_) => return tracing::info!("this node has handed over its leadership, and stops"),

@@ -45,12 +45,7 @@ impl VoteWatch {
             None if run_loop.node.view().is_rejoining => Reason::Empty,
             None => Reason::Replaced,
         };
-        VoteWatch {
-            cause,
-            published: directory.reason(),
-            mark,
-            has_given_up_vote: false,
-        }
+        VoteWatch { cause, published: directory.reason(), mark, has_given_up_vote: false }
     }
 
     /// Tells the node what its peers have found, and the directory why the node would wait.

@@ -96,11 +96,7 @@ impl Worker {
             }
         };
         let thread = thread::Builder::new().name("checkpoints".to_owned()).spawn(work);
-        Some(Worker {
-            requests,
-            results,
-            thread: thread.ok()?,
-        })
+        Some(Worker { requests, results, thread: thread.ok()? })
     }
 }
 

@@ -37,10 +37,7 @@ pub(crate) fn copy(
         }
     };
     let (mut promised, has_log) = (FlushCounter::new(Box::new(MemoryLog::from(promised))), !log.is_empty());
-    let promised = promised
-        .read()
-        .map_err(|error| failed(error.into()))
-        .map_err(with_advice)?;
+    let promised = promised.read().map_err(|error| failed(error.into())).map_err(with_advice)?;
     let proven = log_frames::last_proven_flush(&mut MemoryLog::from(log)).map_err(|error| error.to_string())?;
     let copied = write_copy(from, to, has_log).map_err(failed)?;
     match promised.map(|promised| promised.max(proven)) {
@@ -70,9 +67,7 @@ pub(crate) fn read_copy(location: &DatabaseLocation, bytes: u64) -> Result<Vec<u
     let read = || -> Result<Vec<u8>, SqliteError> {
         // SQLite notices missing pages, but takes the missing end of the last one for zeros.
         if !bytes.is_multiple_of(PAGE_BYTES as u64) {
-            return Err(SqliteError::Damaged(
-                "the copy is incomplete: the end of its database is missing".to_owned(),
-            ));
+            return Err(SqliteError::Damaged("the copy is incomplete: the end of its database is missing".to_owned()));
         }
         // Nobody writes to a copy, so its list of free pages does not matter, and the checksums of the rows cover everything else.
         let connection = connect(location, OpenFlags::SQLITE_OPEN_READ_ONLY)?;

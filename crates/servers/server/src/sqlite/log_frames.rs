@@ -84,9 +84,7 @@ mod tests {
         let mut rows = 0;
         for _ in 0..20_000 {
             // Small numbers are valid types, so many cells can be read.
-            let mut frame: Vec<u8> = (0..rng.random_range(34..120))
-                .map(|_| rng.random_range(0..11))
-                .collect();
+            let mut frame: Vec<u8> = (0..rng.random_range(34..120)).map(|_| rng.random_range(0..11)).collect();
             frame[..4].copy_from_slice(&NODE_PAGE.to_be_bytes());
             frame[FRAME_HEADER_BYTES] = TABLE_LEAF;
             frame[FRAME_HEADER_BYTES + 8] = 0;

@@ -137,14 +137,9 @@ impl Tables {
     /// Returns the owner, and the term if the log has entries. Reads only the rows that name them.
     pub(super) fn owner(connection: &Connection) -> Option<(Identity, Option<Term>)> {
         let tables = Tables::read_node(connection).ok()?;
-        let identity = Identity {
-            member_set: read_members(connection).unwrap_or(MemberSet::UNKNOWN),
-            ..tables.identity?
-        };
-        Some((
-            identity,
-            (tables.last > LogIndex::ZERO).then_some(tables.hard_state.term),
-        ))
+        let identity =
+            Identity { member_set: read_members(connection).unwrap_or(MemberSet::UNKNOWN), ..tables.identity? };
+        Some((identity, (tables.last > LogIndex::ZERO).then_some(tables.hard_state.term)))
     }
 
     fn read_node(connection: &Connection) -> Result<Tables, SqliteError> {
@@ -185,12 +180,7 @@ impl Tables {
     }
 
     fn checksum(&self) -> u32 {
-        crc32fast::hash(&codec::encode(&(
-            self.identity,
-            self.hard_state,
-            self.last,
-            self.flushes,
-        )))
+        crc32fast::hash(&codec::encode(&(self.identity, self.hard_state, self.last, self.flushes)))
     }
 
     /// Returns the complete contents, as the bytes of a log file. Checks every checksum.
@@ -203,9 +193,7 @@ impl Tables {
             };
         };
         let snapshot = read_snapshot(connection)?;
-        let mut expected = snapshot
-            .as_ref()
-            .map_or(LogIndex::ZERO, |snapshot| snapshot.last_included_index);
+        let mut expected = snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.last_included_index);
         let mut log = Vec::new();
         let mut rows = connection
             .prepare("SELECT log_index, term, bytes, checksum FROM log WHERE log_index > ?1 ORDER BY log_index")?;
@@ -227,10 +215,7 @@ impl Tables {
             log.push(entry.ok_or_else(|| damaged(&format!("entry {}", expected.0)))?);
         }
         if expected != self.last {
-            let why = format!(
-                "its log must end with entry {}, but ends with entry {}",
-                self.last.0, expected.0
-            );
+            let why = format!("its log must end with entry {}, but ends with entry {}", self.last.0, expected.0);
             return Err(SqliteError::Damaged(why));
         }
         let mut file = Vec::new();
@@ -299,11 +284,9 @@ impl Tables {
     /// A node's own snapshot comes with thousands of entries that the table already has. These rows stay, and so do those before them, for a while.
     fn clear(&mut self, transaction: &Transaction<'_>, changes: &[Change]) -> Result<(), SqliteError> {
         let included = changes.iter().find_map(|change| match change {
-            Change::Record(Record::Snapshot {
-                last_included_index,
-                last_included_term,
-                ..
-            }) => Some((*last_included_index, *last_included_term)),
+            Change::Record(Record::Snapshot { last_included_index, last_included_term, .. }) => {
+                Some((*last_included_index, *last_included_term))
+            }
             _ => None,
         });
         let last = std::mem::take(&mut self.last);
@@ -360,12 +343,7 @@ impl Tables {
     ) -> Result<(), SqliteError> {
         match record {
             Record::Acknowledged | Record::Sealed => {}
-            Record::Snapshot {
-                last_included_index,
-                last_included_term,
-                data,
-                done,
-            } => {
+            Record::Snapshot { last_included_index, last_included_term, data, done } => {
                 let snapshot = partial.get_or_insert_with(|| Snapshot {
                     last_included_index: *last_included_index,
                     last_included_term: *last_included_term,
@@ -377,11 +355,7 @@ impl Tables {
                     self.last = snapshot.last_included_index;
                 }
             }
-            Record::Batch {
-                hard_state,
-                truncate_from,
-                append,
-            } => {
+            Record::Batch { hard_state, truncate_from, append } => {
                 self.hard_state = hard_state.unwrap_or(self.hard_state);
                 if let Some(from) = truncate_from {
                     delete_from(transaction, *from)?;
@@ -403,14 +377,7 @@ impl Tables {
                     let (kind, command) = for_people(&entry.payload);
                     let bytes = codec::encode(entry);
                     let checksum = entry_checksum(self.last, entry.term, &bytes);
-                    insert.execute(params![
-                        self.last.0 as i64,
-                        entry.term.0 as i64,
-                        kind,
-                        command,
-                        bytes,
-                        checksum
-                    ])?;
+                    insert.execute(params![self.last.0 as i64, entry.term.0 as i64, kind, command, bytes, checksum])?;
                 }
             }
         }
@@ -419,9 +386,7 @@ impl Tables {
 
     fn write_node(&self, transaction: &Transaction<'_>) -> Result<(), SqliteError> {
         let Some(identity) = self.identity else {
-            return Err(SqliteError::Damaged(
-                "the database does not belong to a node yet".to_owned(),
-            ));
+            return Err(SqliteError::Damaged("the database does not belong to a node yet".to_owned()));
         };
         let columns =
             "INSERT OR REPLACE INTO node (id, members, epoch, current_term, voted_for, last_index, flushes, checksum)
@@ -475,9 +440,8 @@ fn delete_from(transaction: &Transaction<'_>, from: LogIndex) -> Result<usize, r
 }
 
 fn read_members(connection: &Connection) -> Result<MemberSet, SqliteError> {
-    let row = connection.query_row("SELECT bits, checksum FROM members", [], |row| {
-        Ok((row.get::<_, i64>(0)?, row.get::<_, u32>(1)?))
-    });
+    let row = connection
+        .query_row("SELECT bits, checksum FROM members", [], |row| Ok((row.get::<_, i64>(0)?, row.get::<_, u32>(1)?)));
     match row.optional()? {
         Some((bits, checksum)) if crc32fast::hash(&bits.to_le_bytes()) == checksum => Ok(MemberSet(bits as u64)),
         _ => Err(damaged("the row of the members")),
@@ -485,16 +449,10 @@ fn read_members(connection: &Connection) -> Result<MemberSet, SqliteError> {
 }
 
 fn write_members(transaction: &Transaction<'_>, members: MemberSet) -> Result<(), SqliteError> {
-    transaction.execute_batch(&format!(
-        "{MEMBERS_TABLE} PRAGMA user_version = {VERSION}; DELETE FROM members"
-    ))?;
+    transaction.execute_batch(&format!("{MEMBERS_TABLE} PRAGMA user_version = {VERSION}; DELETE FROM members"))?;
     transaction.execute(
         "INSERT INTO members (nodes, bits, checksum) VALUES (?1, ?2, ?3)",
-        params![
-            members.to_string(),
-            members.0 as i64,
-            crc32fast::hash(&members.0.to_le_bytes())
-        ],
+        params![members.to_string(), members.0 as i64, crc32fast::hash(&members.0.to_le_bytes())],
     )?;
     Ok(())
 }
@@ -508,11 +466,8 @@ fn read_snapshot(connection: &Connection) -> Result<Option<Snapshot>, SqliteErro
     let Some(([index, term], data, checksum)) = found.optional()? else {
         return Ok(None);
     };
-    let snapshot = Snapshot {
-        last_included_index: LogIndex(number(index)?),
-        last_included_term: Term(number(term)?),
-        data,
-    };
+    let snapshot =
+        Snapshot { last_included_index: LogIndex(number(index)?), last_included_term: Term(number(term)?), data };
     if snapshot_checksum(&snapshot) != checksum {
         return Err(damaged("its snapshot"));
     }
@@ -535,11 +490,7 @@ fn write_snapshot(transaction: &Transaction<'_>, snapshot: &Snapshot) -> Result<
 }
 
 fn snapshot_checksum(snapshot: &Snapshot) -> u32 {
-    entry_checksum(
-        snapshot.last_included_index,
-        snapshot.last_included_term,
-        &snapshot.data,
-    )
+    entry_checksum(snapshot.last_included_index, snapshot.last_included_term, &snapshot.data)
 }
 
 fn entry_checksum(index: LogIndex, term: Term, bytes: &[u8]) -> u32 {

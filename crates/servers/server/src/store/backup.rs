@@ -17,10 +17,7 @@ impl Store<'_> {
     /// # Errors
     /// The data is missing or damaged, the folder exists, or the system refuses.
     pub fn backup(self, node: NodeId, to: &Path) -> Result<PathBuf, String> {
-        let (new, copy) = (
-            to.join(format!("unfinished-{}", node.0)),
-            to.join(format!("node-{}", node.0)),
-        );
+        let (new, copy) = (to.join(format!("unfinished-{}", node.0)), to.join(format!("node-{}", node.0)));
         if self.files.exists(&copy) {
             return Err(format!("{} already exists: choose another folder", copy.display()));
         }
@@ -28,11 +25,7 @@ impl Store<'_> {
         self.files.flush(&new)?;
         self.files.rename(&new, &copy)?;
         self.files.flush(to)?;
-        Ok(copy.join(if storage == StorageKind::Sqlite {
-            sqlite::FILE
-        } else {
-            LOG_FILES[0]
-        }))
+        Ok(copy.join(if storage == StorageKind::Sqlite { sqlite::FILE } else { LOG_FILES[0] }))
     }
 
     /// Copies the data of a node to a new folder, and reads it back. Returns its kind of storage.
@@ -64,18 +57,14 @@ impl Store<'_> {
             match self.read_folder(&folder, node, Owner::AnyMembers) {
                 Ok(copy) if copy.is_catching_up() => reasons.push(format!("{node} has not caught up yet")),
                 Ok(copy) if is_named && is_logged(&copy) => copies.push(copy),
-                Ok(copy) => reasons.push(format!(
-                    "{node} was removed, and its log ends with entry {}",
-                    copy.last_entry().1.0
-                )),
+                Ok(copy) => {
+                    reasons.push(format!("{node} was removed, and its log ends with entry {}", copy.last_entry().1.0))
+                }
                 Err(why) => reasons.push(why.into()),
             }
         }
         if let Some(latest) = copies.iter().max_by_key(|copy| copy.last_entry()) {
-            return Ok(copies
-                .iter()
-                .filter_map(|copy| self.why_outdated(copy, latest, present))
-                .collect());
+            return Ok(copies.iter().filter_map(|copy| self.why_outdated(copy, latest, present)).collect());
         }
         Err(format!(
             "the backup in {} lacks the latest operations: {}. Run `ftq store backup` on the machine of a member that is ready",

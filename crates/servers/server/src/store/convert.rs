@@ -55,9 +55,7 @@ impl Store<'_> {
 
     /// Deletes the files of one kind of storage.
     fn remove(self, folder: &Path, kind: StorageKind) -> Result<(), String> {
-        names_of(kind)
-            .iter()
-            .try_for_each(|name| self.files.remove(&folder.join(name)))?;
+        names_of(kind).iter().try_for_each(|name| self.files.remove(&folder.join(name)))?;
         self.files.flush(folder)
     }
 }

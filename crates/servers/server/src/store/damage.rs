@@ -41,11 +41,7 @@ impl Store<'_> {
             _ => return None,
         };
         let (history, _) = self.remains_in(&self.config.folder_of(node), storage).ok()?;
-        let ours = History {
-            identity: Some(identity),
-            epoch: None,
-            name: None,
-        };
+        let ours = History { identity: Some(identity), epoch: None, name: None };
         let is_ours = history.matches(ours) && history.identity.is_none_or(|owner| owner.node == node);
         is_ours.then_some(Damage {
             why,
@@ -56,11 +52,7 @@ impl Store<'_> {
 
     /// Returns the history that damaged data belongs to, and the pieces of each log file in use. A database whose rows are intact counts as one.
     pub(super) fn remains_in(self, folder: &Path, storage: StorageKind) -> Result<(History, Vec<Vec<Piece>>), String> {
-        let history = |identity, term: Option<Term>, name| History {
-            identity,
-            epoch: term.map(Term::epoch),
-            name,
-        };
+        let history = |identity, term: Option<Term>, name| History { identity, epoch: term.map(Term::epoch), name };
         if storage == StorageKind::Sqlite {
             let database = self.files.database_in(folder);
             // SQLite would delete the write-ahead log of an empty database.

@@ -40,16 +40,9 @@ impl Store<'_> {
             return Ok(());
         }
         // Each node reports all other problems of its data itself.
-        let read = |node: &NodeId| {
-            self.read_folder(&self.config.folder_of(*node), *node, Owner::AnyMembers)
-                .ok()
-        };
-        let (counts, members) = (
-            old.iter()
-                .filter_map(read)
-                .map(|state| usize::from(state.identity.members)),
-            self.config.nodes.len(),
-        );
+        let read = |node: &NodeId| self.read_folder(&self.config.folder_of(*node), *node, Owner::AnyMembers).ok();
+        let (counts, members) =
+            (old.iter().filter_map(read).map(|state| usize::from(state.identity.members)), self.config.nodes.len());
         match counts.min_by_key(|stored| *stored != members) {
             Some(stored) if stored != members => Err(format!(
                 "the data belongs to a cluster of {stored}, but cluster.toml has {members} nodes. {ADVICE}"
@@ -60,13 +53,8 @@ impl Store<'_> {
 
     /// Returns the founders that have a folder here, and all other nodes that have data here.
     pub fn nodes(self) -> Vec<NodeId> {
-        let nodes = self
-            .node_folders_in(&self.config.folder)
-            .into_iter()
-            .map(|(node, _)| node);
-        nodes
-            .filter(|node| self.config.member(*node).is_ok() || self.has_data(*node))
-            .collect()
+        let nodes = self.node_folders_in(&self.config.folder).into_iter().map(|(node, _)| node);
+        nodes.filter(|node| self.config.member(*node).is_ok() || self.has_data(*node)).collect()
     }
 
     /// Returns the nodes that have data here and are no founders.

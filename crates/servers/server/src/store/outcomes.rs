@@ -31,9 +31,8 @@ impl StoredState {
     /// Returns the outcome of each committed entry after the snapshot. `replica` is from [`StoredState::replica`].
     pub fn outcomes(&self, mut replica: Replica) -> Vec<Outcome> {
         let sessions = replica.queues().sessions();
-        let mut last_writes: BTreeMap<_, _> = sessions
-            .filter_map(|session| Some((session.id, session.last_write?)))
-            .collect();
+        let mut last_writes: BTreeMap<_, _> =
+            sessions.filter_map(|session| Some((session.id, session.last_write?))).collect();
         let committed = self.entries().take_while(|(index, _)| *index <= self.committed);
         let outcomes = committed.map(|(index, entry)| {
             let Payload::Command(command) = &entry.payload else {
@@ -82,9 +81,7 @@ mod tests {
                 session: SessionId { index, nonce: index },
                 sequence: Sequence(step / 12 + rng.random_range(0..3)),
                 write: match rng.random_range(0..4) {
-                    0 => Write::CreateQueue {
-                        label: Label(qid.0 as i64),
-                    },
+                    0 => Write::CreateQueue { label: Label(qid.0 as i64) },
                     1 => Write::Pop { qid },
                     _ => Write::Push { qid, item: 42 },
                 },
@@ -99,10 +96,7 @@ mod tests {
         for (command, index) in commands[..replaced].iter().zip(1..) {
             replica.apply(LogIndex(index), command);
         }
-        let entry = |command: &Command| Entry {
-            term: Term(1),
-            payload: Payload::Command(command.clone()),
-        };
+        let entry = |command: &Command| Entry { term: Term(1), payload: Payload::Command(command.clone()) };
         StoredState {
             node: NodeId(1),
             identity: Identity::new(NodeId(1), &[NodeId(1)], Epoch::default()),

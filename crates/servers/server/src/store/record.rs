@@ -45,10 +45,7 @@ impl Store<'_> {
     /// Reports whether the folder is a spare one whose last restore had copies of the same history.
     pub fn is_repeated(self, copy: &StoredState) -> bool {
         let record = self.record();
-        record.is_spare
-            && record
-                .source
-                .is_some_and(|source| source.matches(&copy.named_history()))
+        record.is_spare && record.source.is_some_and(|source| source.matches(&copy.named_history()))
     }
 
     /// Reports whether the folder is a spare one whose last restore began with this node alone.
@@ -60,19 +57,13 @@ impl Store<'_> {
     /// Returns the record of the folder, also before its first restore.
     pub(super) fn record(self) -> Record {
         if self.node_folders_in(&self.config.folder).is_empty() {
-            return Record {
-                is_spare: true,
-                ..Record::default()
-            };
+            return Record { is_spare: true, ..Record::default() };
         }
         let stored = self.files.0.read(&self.config.folder.join(FILE)).unwrap_or_default();
         serde_json::from_slice(&stored).unwrap_or_else(|_| {
             // The restores of earlier versions have recorded only their epoch, in the data. No restore leads to epoch 0.
             let epochs = self.stored_epochs();
-            Record {
-                is_spare: !epochs.is_empty() && !epochs.contains(&0),
-                ..Record::default()
-            }
+            Record { is_spare: !epochs.is_empty() && !epochs.contains(&0), ..Record::default() }
         })
     }
 

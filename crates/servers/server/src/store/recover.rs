@@ -121,33 +121,22 @@ impl Store<'_> {
             locks.extend(self.lock_if_used(&folder, node)?);
             let data = self.data_in(&folder, node);
             let advice = "To recover without this copy, move its folder away";
-            all.push((
-                node,
-                data.map_err(|why| format!("{}: {why}. {advice}", folder.display()))?,
-            ));
+            all.push((node, data.map_err(|why| format!("{}: {why}. {advice}", folder.display()))?));
         }
         if all.is_empty() {
             return Err(format!("{} has no folder of a node, so {NO_DATA}", from.display()));
         }
         let (copies, mut plan) = self.assess(all, from);
         let folders = self.node_folders_in(from);
-        let mut saved: Vec<SavedData> = folders
-            .iter()
-            .flat_map(|(node, folder)| self.saved_in(folder, *node))
-            .collect();
+        let mut saved: Vec<SavedData> =
+            folders.iter().flat_map(|(node, folder)| self.saved_in(folder, *node)).collect();
         if let Ok(plan) = &mut plan {
             saved.retain(|saved| saved.state.history().matches(plan.state.history()));
             let mut folders = folders.iter();
             plan.is_saved_data =
                 folders.any(|(node, folder)| *node == plan.state.node && self.saver_of(folder).is_some());
         }
-        Ok(Survey {
-            copies,
-            plan,
-            saved,
-            source,
-            locks,
-        })
+        Ok(Survey { copies, plan, saved, source, locks })
     }
 
     /// Checks that the plan from other copies may replace the data of these nodes. Returns those whose data belongs to another history,
@@ -209,10 +198,7 @@ impl Store<'_> {
 
     /// Locks a folder in which a node has run. Any other is a backup, which can be on a medium that nobody may write to.
     fn lock_if_used(self, folder: &Path, node: NodeId) -> Result<Option<Lock>, String> {
-        let lock = self
-            .files
-            .exists(&folder.join(LOCK))
-            .then(|| self.files.lock(folder, node));
+        let lock = self.files.exists(&folder.join(LOCK)).then(|| self.files.lock(folder, node));
         lock.transpose().map_err(|why| format!("{why}. Stop all nodes first"))
     }
 
@@ -240,9 +226,7 @@ impl Store<'_> {
     fn assess(self, all: Vec<(NodeId, Data)>, from: &Path) -> (Vec<Finding>, Result<RecoveryPlan, String>) {
         let intact = all.iter().filter_map(|(_, data)| data.state());
         let best = intact.max_by_key(|state| state.last_entry());
-        let files = all
-            .iter()
-            .flat_map(|(node, data)| data.files().iter().map(|file| (*node, &file[..])));
+        let files = all.iter().flat_map(|(node, data)| data.files().iter().map(|file| (*node, &file[..])));
         let (owners, files): (Vec<NodeId>, Vec<&[Piece]>) = files.unzip();
         let log = best.map_or_else(Log::default, |state| Log {
             snapshot: state.snapshot.clone().map(Rc::new),
@@ -255,26 +239,15 @@ impl Store<'_> {
             let condition = match data {
                 Data::Empty => Condition::Empty,
                 Data::Intact(state) => {
-                    let latest = StoredCopy {
-                        snapshot: log.snapshot.as_deref(),
-                        log: &log.entries,
-                        ..state.as_copy()
-                    };
-                    let put_back = self
-                        .state_file_in(from, *node)
-                        .and_then(|file| file.doubt(state.as_copy()));
+                    let latest = StoredCopy { snapshot: log.snapshot.as_deref(), log: &log.entries, ..state.as_copy() };
+                    let put_back = self.state_file_in(from, *node).and_then(|file| file.doubt(state.as_copy()));
                     match put_back.or_else(|| state.as_copy().doubt(latest, self.first_addresses(state))) {
                         Some(doubt) => Condition::InDoubt(self.summary(state), doubt),
                         None => Condition::Intact(self.summary(state)),
                     }
                 }
                 Data::Damaged(why, storage, ..) => {
-                    let own = || {
-                        reaches
-                            .iter()
-                            .filter(|(owner, _)| owner == node)
-                            .map(|(_, reach)| reach)
-                    };
+                    let own = || reaches.iter().filter(|(owner, _)| owner == node).map(|(_, reach)| reach);
                     Condition::Damaged {
                         why: why.clone(),
                         reaches: own().map(|reach| reach.last).max().unwrap_or_default().1,
@@ -289,10 +262,7 @@ impl Store<'_> {
         };
         let copies: Vec<Finding> = all.iter().map(finding).collect();
         let best = best.filter(|state| state.last_entry() == last).map(|state| state.node);
-        let merged = reaches
-            .iter()
-            .find(|(_, reach)| reach.last == last)
-            .map(|(node, _)| *node);
+        let merged = reaches.iter().find(|(_, reach)| reach.last == last).map(|(node, _)| *node);
         let Some(node) = best.or(merged).filter(|_| last.1 > LogIndex::ZERO) else {
             return (copies, Err(NO_DATA.to_owned()));
         };
@@ -303,10 +273,7 @@ impl Store<'_> {
             node,
             identity: identity.unwrap_or(self.identity(node)),
             storage: self.config.storage,
-            hard_state: HardState {
-                term: last.0,
-                voted_for: None,
-            },
+            hard_state: HardState { term: last.0, voted_for: None },
             snapshot: log.snapshot.map(Rc::unwrap_or_clone),
             log: log.entries,
             committed: LogIndex::ZERO,
@@ -384,10 +351,7 @@ fn strangers_in(all: &[(NodeId, Data)], chosen: &StoredState) -> Option<(NodeId,
 impl Condition {
     /// Reports whether the recovery has read everything that the node has acknowledged.
     fn is_complete(&self) -> bool {
-        matches!(
-            self,
-            Condition::Intact(_) | Condition::Damaged { is_complete: true, .. }
-        )
+        matches!(self, Condition::Intact(_) | Condition::Damaged { is_complete: true, .. })
     }
 }
 

@@ -130,15 +130,10 @@ impl Store<'_> {
             dropped: self.summary(&state).members.ids().filter(is_dropped).collect(),
             replaced: Vec::new(),
             was_other_history: !is_repeated
-                && folders
-                    .first()
-                    .is_some_and(|(node, folder)| self.has_run_in_other_history(folder, *node, &state)),
+                && folders.first().is_some_and(|(node, folder)| self.has_run_in_other_history(folder, *node, &state)),
             copy_of: state.node,
             last_index: state.last_entry().1,
-            copies: copies
-                .iter()
-                .filter(|node| voters.as_ref().is_none_or(|voters| voters.contains(node)))
-                .count(),
+            copies: copies.iter().filter(|node| voters.as_ref().is_none_or(|voters| voters.contains(node))).count(),
             members: voters.map_or(state.identity.members.into(), |voters| voters.len()),
             epoch: choose_epoch(epoch, &state, &terms)?,
             left_out,
@@ -152,11 +147,8 @@ impl Store<'_> {
                 self.files.create(&new.join(ADDRESSES))?;
                 self.write_and_read_back(&new, &state, self.config.storage)
             });
-            written.inspect_err(|_| {
-                folders
-                    .iter()
-                    .for_each(|(_, folder)| drop(self.files.remove(&folder.join(NEW))))
-            })?;
+            written
+                .inspect_err(|_| folders.iter().for_each(|(_, folder)| drop(self.files.remove(&folder.join(NEW)))))?;
         }
         for (_, folder) in &folders {
             self.files.create(&folder.join(RESTORING))?;
@@ -186,20 +178,15 @@ impl Store<'_> {
     /// Reports whether the data in a locked folder has run, and in another history than `copy`.
     fn has_run_in_other_history(self, folder: &Path, node: NodeId, copy: &StoredState) -> bool {
         let kinds = self.files.kinds_in(folder).into_iter();
-        kinds
-            .filter_map(|kind| self.read_from(folder, kind, node, Owner::AnyMembers).ok())
-            .any(|own| {
-                let (term, (last_term, _)) = (own.hard_state.term, own.last_entry());
-                last_term > Term::first_of_epoch(term.epoch()) && !own.history().matches(copy.history())
-            })
+        kinds.filter_map(|kind| self.read_from(folder, kind, node, Owner::AnyMembers).ok()).any(|own| {
+            let (term, (last_term, _)) = (own.hard_state.term, own.last_entry());
+            last_term > Term::first_of_epoch(term.epoch()) && !own.history().matches(copy.history())
+        })
     }
 
     /// Returns the members of a copy and of `members.json`.
     pub(super) fn known_members(self, copy: &StoredState) -> Vec<Member> {
-        let logged = copy
-            .configuration()
-            .into_iter()
-            .flat_map(|(_, configuration)| configuration.members);
+        let logged = copy.configuration().into_iter().flat_map(|(_, configuration)| configuration.members);
         let logged = logged.filter_map(|member| LoggedAddress::decode(&member.address)?.of(member.id));
         logged.chain(address_book::stored(self.config).members).collect()
     }
@@ -248,13 +235,8 @@ impl Store<'_> {
                 from.display()
             )
         };
-        let latest = (0..copies.len())
-            .max_by_key(|at| copies[*at].last_entry())
-            .ok_or_else(none)?;
-        let nodes = copies
-            .iter()
-            .map(|copy| (copy.node, self.doubt(copy, &copies[latest]).is_none()))
-            .collect();
+        let latest = (0..copies.len()).max_by_key(|at| copies[*at].last_entry()).ok_or_else(none)?;
+        let nodes = copies.iter().map(|copy| (copy.node, self.doubt(copy, &copies[latest]).is_none())).collect();
         Ok((copies.swap_remove(latest), nodes))
     }
 
@@ -300,11 +282,7 @@ impl Store<'_> {
 fn choose_epoch(wanted: Option<u64>, copy: &StoredState, terms: &BTreeSet<Term>) -> Result<u64, String> {
     // Copies with the same last entry have the same log, although their snapshots can differ.
     let checksum = crc32fast::hash(&codec::encode(&copy.last_entry()));
-    let has_run_in = |epoch| {
-        terms
-            .iter()
-            .any(|term| term.epoch() == epoch && *term > Term::first_of_epoch(epoch))
-    };
+    let has_run_in = |epoch| terms.iter().any(|term| term.epoch() == epoch && *term > Term::first_of_epoch(epoch));
     match wanted {
         Some(epoch) if !epochs::fits(epoch, checksum) => Err(format!(
             "epoch {epoch} does not belong to this backup: every machine needs the same copies, and the epoch that the first one printed. \

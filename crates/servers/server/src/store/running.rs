@@ -51,23 +51,13 @@ impl Store<'_> {
             let leader = timeout(ASK_MAX, search.find_leader(&book)).await;
             leader.ok().flatten().map(|(_, roster)| roster)
         })?;
-        let members = leader
-            .as_ref()
-            .map_or_else(|| address_book::stored(self.config).members, Roster::nodes);
-        let longest = search
-            .rosters
-            .into_values()
-            .filter(Roster::has_entries)
-            .max_by_key(|roster| roster.last_index);
+        let members = leader.as_ref().map_or_else(|| address_book::stored(self.config).members, Roster::nodes);
+        let longest = search.rosters.into_values().filter(Roster::has_entries).max_by_key(|roster| roster.last_index);
         Ok(Present {
             has_leader: leader.is_some(),
-            states: (self.nodes().into_iter())
-                .filter_map(|node| self.last_state(node))
-                .collect(),
+            states: (self.nodes().into_iter()).filter_map(|node| self.last_state(node)).collect(),
             members: members.iter().map(|member| member.id).collect(),
-            log: leader
-                .or(longest)
-                .map(|roster| (roster.claim().history, held_by_majority(&roster))),
+            log: leader.or(longest).map(|roster| (roster.claim().history, held_by_majority(&roster))),
         })
     }
 
@@ -93,12 +83,7 @@ impl Store<'_> {
         known.retain(|node| running.iter().all(|it| it.node != *node));
         let silent = system::block_on(join_all(known.iter().map(|node| warn_if_open(self.config, node))))?;
         let silent = silent.into_iter().collect::<Result<Vec<_>, _>>()?;
-        Ok(warnings
-            .into_iter()
-            .chain([self.warn_of_other_machine(nodes)])
-            .chain(silent)
-            .flatten()
-            .collect())
+        Ok(warnings.into_iter().chain([self.warn_of_other_machine(nodes)]).chain(silent).flatten().collect())
     }
 
     /// Refuses running nodes, except those beside a drill: the folder is a spare one, and each of `nodes` runs in another history than it has.
@@ -117,17 +102,9 @@ impl Store<'_> {
         let (own, beside): (Vec<Running>, Vec<Running>) = running.iter().cloned().partition(is_own);
         let runs_beside = |id: &NodeId| beside.iter().any(|other| other.node.id == *id);
         if record.is_spare && nodes.iter().all(runs_beside) {
-            return Ok([
-                guards::check_stopped(&own, epoch, false)?,
-                guards::check_stopped(&beside, epoch, true)?,
-            ]);
+            return Ok([guards::check_stopped(&own, epoch, false)?, guards::check_stopped(&beside, epoch, true)?]);
         }
-        let is_listed = |other: &Running| {
-            self.config
-                .nodes
-                .iter()
-                .any(|node| node.address() == other.node.address())
-        };
+        let is_listed = |other: &Running| self.config.nodes.iter().any(|node| node.address() == other.node.address());
         match guards::check_stopped(running, epoch, false) {
             Ok(warning) => Ok([warning, None]),
             Err(why) if running.iter().any(is_listed) => Err(why),
@@ -164,10 +141,9 @@ async fn warn_if_open(config: &ClusterConfig, node: &Member) -> Result<Option<St
         return Ok(None);
     };
     match timeout(STRANGER_MAX, dial::connect(config, node, ConnectionRole::Client)).await {
-        Ok(Err(why)) if why.is_from_other_release() => Err(format!(
-            "a node of another release still runs at {}. Stop all nodes first",
-            node.address()
-        )),
+        Ok(Err(why)) if why.is_from_other_release() => {
+            Err(format!("a node of another release still runs at {}. Stop all nodes first", node.address()))
+        }
         Ok(Err(Refusal(why))) if why.ends_with(OTHER_CLUSTER) || why.starts_with(dial::NO_NODE) => Ok(None),
         _ => Ok(Some(format!(
             "{} accepts connections, but does not answer as {}. That node may be frozen, or its certificate may be \
@@ -184,7 +160,5 @@ fn held_by_majority(roster: &Roster) -> u64 {
     let voters = roster.members.iter().filter(|member| member.standing == Part::Voter);
     let mut held: Vec<u64> = voters.filter_map(|member| member.match_index).collect();
     held.sort_unstable();
-    held.get(held.len().saturating_sub(1) / 2)
-        .copied()
-        .unwrap_or(roster.last_index)
+    held.get(held.len().saturating_sub(1) / 2).copied().unwrap_or(roster.last_index)
 }

@@ -60,12 +60,7 @@ impl ErrorLog {
         };
         Ok(ErrorLog {
             path,
-            lines: Arc::new(Outlet::start(
-                "log of a node",
-                output::LINES_MAX,
-                Counter::default(),
-                write,
-            )?),
+            lines: Arc::new(Outlet::start("log of a node", output::LINES_MAX, Counter::default(), write)?),
             latest: Arc::default(),
         })
     }

@@ -85,11 +85,7 @@ impl Authority {
         let issuer = CertifiedIssuer::self_signed(certificate, KeyPair::try_from(key.as_bytes())?)?;
         let mut roots = RootCertStore::empty();
         roots.add(issuer.der().clone())?;
-        Ok(Authority {
-            issuer,
-            roots: Arc::new(roots),
-            handshake_secret: expand(b"handshake"),
-        })
+        Ok(Authority { issuer, roots: Arc::new(roots), handshake_secret: expand(b"handshake") })
     }
 
     /// Returns the certificate of the authority in PEM, for clients such as curl. It is not secret.
@@ -149,10 +145,7 @@ impl IssuedIdentity {
 
     /// Returns the server's side of TLS for a connection that has arrived at the address `local`.
     pub(super) fn acceptor(self: &Arc<Self>, local: IpAddr) -> Result<TlsAcceptor, rustls::Error> {
-        let resolver = Arc::new(Resolver {
-            identity: Arc::clone(self),
-            local,
-        });
+        let resolver = Arc::new(Resolver { identity: Arc::clone(self), local });
         let builder = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions()?;
         let mut config = builder.with_no_client_auth().with_cert_resolver(resolver);
         // The stored sessions would end with this configuration.
@@ -165,9 +158,7 @@ impl IssuedIdentity {
         let addresses = self.addresses.iter().copied().chain([local.to_canonical()]);
         certificate.subject_alt_names = addresses.map(SanType::IpAddress).collect();
         if let Some(name) = name {
-            certificate
-                .subject_alt_names
-                .push(SanType::DnsName(name.try_into().ok()?));
+            certificate.subject_alt_names.push(SanType::DnsName(name.try_into().ok()?));
         }
         // By default, rcgen derives the number from the key. But browsers refuse two certificates with one number.
         let mut serial = [1; 17];
@@ -224,26 +215,14 @@ mod tests {
         let sent_name = host.parse::<IpAddr>().is_err().then_some(host);
         let issued = server.issue(sent_name, "::ffff:192.0.2.2".parse().unwrap()).unwrap();
         let roots = Authority::derive(secret).unwrap().roots;
-        let client = WebPkiServerVerifier::builder_with_provider(roots, provider())
-            .build()
-            .unwrap();
+        let client = WebPkiServerVerifier::builder_with_provider(roots, provider()).build().unwrap();
         let now = UnixTime::since_unix_epoch(Duration::from_secs(seconds));
-        client
-            .verify_server_cert(&issued.cert[0], &[], &host.try_into().unwrap(), &[], now)
-            .is_ok()
+        client.verify_server_cert(&issued.cert[0], &[], &host.try_into().unwrap(), &[], now).is_ok()
     }
 
     #[test]
     fn only_the_secret_decides_whether_a_server_is_accepted() {
-        for host in [
-            "one",
-            "ftqueue-front.default.svc",
-            "a_b",
-            "127.0.0.1",
-            "::1",
-            "192.0.2.1",
-            "192.0.2.2",
-        ] {
+        for host in ["one", "ftqueue-front.default.svc", "a_b", "127.0.0.1", "::1", "192.0.2.1", "192.0.2.2"] {
             for seconds in [0, 57 * YEAR, 1_000 * YEAR] {
                 assert!(accepts(SECRET, host, seconds), "{host} at {seconds}");
             }
@@ -265,10 +244,7 @@ mod tests {
     fn a_secret_that_a_person_has_chosen_is_refused() {
         let sentence = "correct horse battery staple ".repeat(3);
         for secret in ["", &SECRET[1..], &"deadbeef".repeat(8), &sentence] {
-            assert!(
-                matches!(Authority::derive(secret), Err(AuthorityError::WeakSecret)),
-                "{secret}"
-            );
+            assert!(matches!(Authority::derive(secret), Err(AuthorityError::WeakSecret)), "{secret}");
         }
     }
 }

@@ -103,17 +103,10 @@ impl FileIdentity {
         let current = self.current();
         let [dates, trusted] = self.checks(&current);
         let is_intermediate = dates.is_err() && check_dates(&current.chain[0], UnixTime::now()).is_ok();
-        let which = if is_intermediate {
-            ". This is about an intermediate certificate of its chain"
-        } else {
-            ""
-        };
-        dates.and(trusted).map_err(|error| {
-            format!(
-                "others refuse new connections to this server: {}{which}",
-                explain(&error)
-            )
-        })
+        let which = if is_intermediate { ". This is about an intermediate certificate of its chain" } else { "" };
+        dates
+            .and(trusted)
+            .map_err(|error| format!("others refuse new connections to this server: {}{which}", explain(&error)))
     }
 
     /// Returns a warning if only an expired authority vouches for the certificate. rustls ignores the dates of an
@@ -140,11 +133,8 @@ impl FileIdentity {
     /// Checks the dates of a chain. An outdated certificate does no harm if the authority is reached without it.
     fn check_chain_dates(&self, chain: &[CertificateDer<'_>]) -> Result<(), Error> {
         let now = UnixTime::now();
-        let is_trusted = || {
-            self.files
-                .authority()
-                .is_ok_and(|roots| verify(&chain[0], &chain[1..], &roots, now).is_ok())
-        };
+        let is_trusted =
+            || self.files.authority().is_ok_and(|roots| verify(&chain[0], &chain[1..], &roots, now).is_ok());
         let dates = chain.iter().try_for_each(|certificate| check_dates(certificate, now));
         dates.or_else(|error| if is_trusted() { Ok(()) } else { Err(error) })
     }
@@ -168,10 +158,9 @@ impl FileIdentity {
         warnings.extend(self.check_valid().err());
         warnings.extend(self.expired_authority());
         let authorities = certificates(&self.files.authority).unwrap_or_default();
-        for (file, certificates) in [
-            (&self.files.certificate, &self.current().chain),
-            (&self.files.authority, &authorities),
-        ] {
+        for (file, certificates) in
+            [(&self.files.certificate, &self.current().chain), (&self.files.authority, &authorities)]
+        {
             if let Some(end) = certificates.iter().filter_map(near_expiry).min() {
                 warnings.push(format!(
                     "a certificate from {} expires on {}. Replace it before then; no restart is needed",
@@ -222,16 +211,14 @@ impl Certificate {
         let key = key.map_err(|_| format!("{key_file}: it has no complete, unencrypted private key in PEM"))?;
         let config = ServerConfig::builder_with_provider(provider()).with_safe_default_protocol_versions();
         let config = config.map_err(|error| error.to_string())?.with_no_client_auth();
-        let config = config
-            .with_single_cert(chain.clone(), key)
-            .map_err(|error| match error {
-                Error::InconsistentKeys(_) => format!("{key_file} is not the key of {chain_file}. Replace both files"),
-                // rustls has no error of its own for a key that it cannot read.
-                Error::General(_) => {
-                    format!("{key_file} is damaged, or this ftq cannot use its kind of key. {OTHER_KINDS}")
-                }
-                error => format!("{chain_file} with {key_file}: {error}"),
-            })?;
+        let config = config.with_single_cert(chain.clone(), key).map_err(|error| match error {
+            Error::InconsistentKeys(_) => format!("{key_file} is not the key of {chain_file}. Replace both files"),
+            // rustls has no error of its own for a key that it cannot read.
+            Error::General(_) => {
+                format!("{key_file} is damaged, or this ftq cannot use its kind of key. {OTHER_KINDS}")
+            }
+            error => format!("{chain_file} with {key_file}: {error}"),
+        })?;
         let acceptor = TlsAcceptor::from(Arc::new(config));
         Ok(Certificate { chain, acceptor })
     }
@@ -243,10 +230,8 @@ fn verify(
     roots: &RootCertStore,
     at: UnixTime,
 ) -> Result<(), Error> {
-    let (parsed, algorithms) = (
-        ParsedCertificate::try_from(certificate)?,
-        provider().signature_verification_algorithms,
-    );
+    let (parsed, algorithms) =
+        (ParsedCertificate::try_from(certificate)?, provider().signature_verification_algorithms);
     verify_server_cert_signed_by_trust_anchor(&parsed, roots, intermediates, at, algorithms.all)
 }
 

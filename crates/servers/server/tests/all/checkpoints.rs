@@ -58,16 +58,8 @@ fn after_partial_checkpoint(FaultyDisk(disk, vfs): &FaultyDisk) -> Node {
     append(&mut node, 9);
     wait_for(|| disk.checkpoints() > 0);
     let steps = disk.steps().split_off(before);
-    assert!(
-        steps
-            .iter()
-            .any(|step| matches!(step, Step::Write { file, .. } if file == DATABASE))
-    );
-    assert!(
-        !steps
-            .iter()
-            .any(|step| matches!(step, Step::Flush { file } if file == DATABASE))
-    );
+    assert!(steps.iter().any(|step| matches!(step, Step::Write { file, .. } if file == DATABASE)));
+    assert!(!steps.iter().any(|step| matches!(step, Step::Flush { file } if file == DATABASE)));
     node
 }
 
@@ -81,11 +73,7 @@ fn assert_survives(FaultyDisk(disk, vfs): &FaultyDisk, crashed: &CrashDisk, ackn
 #[test]
 #[cfg_attr(windows, ignore = "needs Unix")]
 fn a_failed_checkpoint_fails_the_next_flush_and_loses_nothing() {
-    let failures = [
-        (Operation::Flush, true),
-        (Operation::Flush, false),
-        (Operation::Write, true),
-    ];
+    let failures = [(Operation::Flush, true), (Operation::Flush, false), (Operation::Write, true)];
     for (operation, writes_again) in failures {
         let faulty = FaultyDisk::new(format!("checkpoint-{operation:?}-{writes_again}"));
         let (disk, mut node) = (faulty.0.clone(), after_partial_checkpoint(&faulty));

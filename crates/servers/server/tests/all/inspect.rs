@@ -23,10 +23,7 @@ const NODE: NodeId = IDENTITY.node;
 fn a_reader_finds_what_the_running_node_has_flushed_and_applied() {
     for (storage, seed) in KINDS.into_iter().cycle().zip(0..sweep::size(2, 40)) {
         let (folder, mut rng) = (tempfile::tempdir().unwrap(), ChaCha8Rng::seed_from_u64(seed));
-        let config = ClusterConfig {
-            storage,
-            ..config_in(folder.path())
-        };
+        let config = ClusterConfig { storage, ..config_in(folder.path()) };
         let opened = Files::REAL.open(&config.folder_of(NODE), NODE, storage).unwrap();
         let (mut node, mut applied) = (TestNode::boot(opened.disk).unwrap(), 0);
         for _ in 0..40 {
@@ -53,9 +50,7 @@ fn a_reader_finds_what_the_running_node_has_flushed_and_applied() {
 fn a_state_file_proves_only_entries_that_the_leader_of_its_term_had() {
     let folder = tempfile::tempdir().unwrap();
     let config = config_in(folder.path());
-    let opened = Files::REAL
-        .open(&config.folder_of(NODE), NODE, StorageKind::Log)
-        .unwrap();
+    let opened = Files::REAL.open(&config.folder_of(NODE), NODE, StorageKind::Log).unwrap();
     let mut node = TestNode::boot(opened.disk).unwrap();
     // Entries 1 to 3 are of term 1, and entries 4 and 5 of term 2.
     for change in [Change::Append(3), Change::Vote, Change::Append(2)] {
@@ -81,9 +76,7 @@ fn a_node_that_starts_waits_for_a_short_lock_on_its_database() {
     let boot = || TestNode::boot(Files::REAL.storage_in(folder.path(), StorageKind::Sqlite).unwrap());
     drop(boot().unwrap());
     let reader = rusqlite::Connection::open(folder.path().join(server::sqlite::FILE)).unwrap();
-    reader
-        .execute_batch("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE")
-        .unwrap();
+    reader.execute_batch("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE").unwrap();
     thread::scope(|scope| {
         scope.spawn(move || {
             // Longer than a node that runs would wait.

@@ -17,18 +17,12 @@ use crate::storages::{KINDS, config_in};
 const NODE: NodeId = IDENTITY.node;
 
 pub(crate) fn config(folder: &str, storage: StorageKind) -> ClusterConfig {
-    ClusterConfig {
-        storage,
-        ..config_in(Path::new(folder))
-    }
+    ClusterConfig { storage, ..config_in(Path::new(folder)) }
 }
 
 /// Lets the node write and kills it, so that a part of a database is only in its write-ahead log. Returns everything that it has stored.
 pub(crate) fn run_node(disk: &FaultyDisk, config: &ClusterConfig) -> State {
-    let store = Store {
-        files: Files(disk),
-        config,
-    };
+    let store = Store { files: Files(disk), config };
     let folder = store.config.folder_of(NODE);
     store.files.make_private(&folder).unwrap();
     store.files.0.lock(&folder.join("lock")).unwrap();
@@ -49,24 +43,16 @@ pub(crate) fn at_every_step(
     work: impl Fn(Store<'_>) -> bool,
     mut check: impl FnMut(Store<'_>, bool),
 ) {
-    let store = Store {
-        files: Files(disk),
-        config,
-    };
+    let store = Store { files: Files(disk), config };
     let (start, mut rng) = (disk.0.steps().len(), ChaCha8Rng::seed_from_u64(1));
     assert!(work(store));
     let steps = disk.0.steps();
     assert!(steps.len() > start + 10);
     let before = CrashDisk::after_crash(&steps[..start], || true);
     for done in start..=steps.len() {
-        println!(
-            "{}: after step {done}, {:.80}",
-            disk.1,
-            format!("{:?}", steps[done - 1])
-        );
+        println!("{}: after step {done}, {:.80}", disk.1, format!("{:?}", steps[done - 1]));
         for kept in [0.0, 0.5, 1.0] {
-            disk.0
-                .become_like(&CrashDisk::after_crash(&steps[..done], || rng.random_bool(kept)));
+            disk.0.become_like(&CrashDisk::after_crash(&steps[..done], || rng.random_bool(kept)));
             check(store, done == steps.len());
         }
         disk.0.become_like(&before);
@@ -112,11 +98,8 @@ fn a_conversion_loses_nothing() {
 #[cfg_attr(windows, ignore = "needs Unix")]
 fn a_backup_is_complete_or_missing() {
     for kind in KINDS {
-        let (disk, copies, config) = (
-            FaultyDisk::new(format!("backup-{kind}")),
-            config("/copies/monday", kind),
-            config("/data", kind),
-        );
+        let (disk, copies, config) =
+            (FaultyDisk::new(format!("backup-{kind}")), config("/copies/monday", kind), config("/data", kind));
         let expected = run_node(&disk, &config);
         let backup = |store: Store<'_>| store.backup(NODE, &copies.folder).is_ok();
         at_every_step(&disk, &config, backup, |store, is_done| {
@@ -146,13 +129,7 @@ fn a_restore_of_log_files_mixes_no_two_times() {
 #[cfg_attr(windows, ignore = "needs Unix")]
 fn a_spare_folder_stays_one_after_an_interrupted_restore() {
     let (disk, original) = (FaultyDisk::new("drill".to_owned()), config("/data", StorageKind::Log));
-    let (store, copies) = (
-        Store {
-            files: Files(&disk),
-            config: &original,
-        },
-        Path::new("/copies"),
-    );
+    let (store, copies) = (Store { files: Files(&disk), config: &original }, Path::new("/copies"));
     run_node(&disk, &original);
     store.backup(NODE, copies).unwrap();
     let (copy, _) = store.latest_copy(copies).unwrap();
@@ -167,20 +144,11 @@ fn a_spare_folder_stays_one_after_an_interrupted_restore() {
 /// Checks that no node starts with old data while another starts with restored data, and that the old data stays whole.
 fn interrupt_restore(kind: StorageKind) {
     let (disk, config) = (FaultyDisk::new(format!("restore-{kind}")), config("/data", kind));
-    let (store, copies) = (
-        Store {
-            files: Files(&disk),
-            config: &config,
-        },
-        Path::new("/copies"),
-    );
+    let (store, copies) = (Store { files: Files(&disk), config: &config }, Path::new("/copies"));
     let mut restored = run_node(&disk, &config);
     store.backup(NODE, copies).unwrap();
     let elsewhere = self::config("/elsewhere", kind);
-    let elsewhere = Store {
-        config: &elsewhere,
-        ..store
-    };
+    let elsewhere = Store { config: &elsewhere, ..store };
     let epoch = elsewhere.restore(&[NodeId(3)], copies, None).unwrap().epoch;
     let term = Term(epoch << 32);
     (restored.hard_state.term, restored.hard_state.voted_for) = (term, None);

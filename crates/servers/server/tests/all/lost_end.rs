@@ -47,10 +47,7 @@ fn a_file_that_is_cut_or_overwritten_anywhere_is_complete_or_damaged() {
             Ok(node) => assert!(node.state == expected && read.is_ok() && copied.is_ok(), "{kept} bytes"),
             Err(error) => {
                 assert!(matches!(error, StorageReadError::Refused(_, Remedy::Wipe)), "{error:?}");
-                assert!(
-                    matches!(read, Err(ReadError::Damaged(_))) && copied.is_err(),
-                    "{kept} bytes"
-                );
+                assert!(matches!(read, Err(ReadError::Damaged(_))) && copied.is_err(), "{kept} bytes");
                 refused += 1;
             }
         }

@@ -10,12 +10,8 @@ use rand::RngExt as _;
 use rand::rngs::ChaCha8Rng;
 use server::store::StoredState;
 
-pub(crate) const IDENTITY: Identity = Identity {
-    node: NodeId(2),
-    members: 3,
-    member_set: node::wal::MemberSet(0b1110),
-    epoch: Epoch(0),
-};
+pub(crate) const IDENTITY: Identity =
+    Identity { node: NodeId(2), members: 3, member_set: node::wal::MemberSet(0b1110), epoch: Epoch(0) };
 
 /// The state that a node must find after a restart.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -27,11 +23,7 @@ pub(crate) struct State {
 
 impl From<StoredState> for State {
     fn from(found: StoredState) -> State {
-        State {
-            hard_state: found.hard_state,
-            snapshot: found.snapshot,
-            log: found.log,
-        }
+        State { hard_state: found.hard_state, snapshot: found.snapshot, log: found.log }
     }
 }
 
@@ -60,9 +52,7 @@ impl Change {
     pub(crate) fn drawn(rng: &mut ChaCha8Rng) -> Change {
         match rng.random_range(0..10) {
             0 => Change::Vote,
-            1 => Change::Overwrite {
-                back: rng.random_range(1..4),
-            },
+            1 => Change::Overwrite { back: rng.random_range(1..4) },
             2 if rng.random_ratio(1, 4) => Change::Install,
             2 => Change::Compact,
             _ => Change::Append(rng.random_range(1..5)),
@@ -77,11 +67,7 @@ impl<S: Storage> TestNode<S> {
         let refused = |damage: wal::Damage| StorageReadError::Refused(damage.to_string(), node::protocol::Remedy::Wipe);
         let found = wal::recover(IDENTITY, [&first, &second]).map_err(refused)?;
         let again = [&first, &second][found.file][found.confirmed_bytes as usize..found.valid_bytes as usize].to_vec();
-        let open = OpenDisk {
-            file: found.file,
-            keep: found.valid_bytes,
-            again,
-        };
+        let open = OpenDisk { file: found.file, keep: found.valid_bytes, again };
         storage.resume_at(&open).map_err(StorageReadError::Disk)?;
         if found.valid_bytes > 0 {
             storage.flush().map_err(StorageReadError::Disk)?;
@@ -90,11 +76,7 @@ impl<S: Storage> TestNode<S> {
             storage,
             writer: Writer::after(IDENTITY, &found),
             flushed_bytes: found.valid_bytes,
-            state: State {
-                hard_state: found.hard_state,
-                snapshot: found.snapshot,
-                log: found.log,
-            },
+            state: State { hard_state: found.hard_state, snapshot: found.snapshot, log: found.log },
         })
     }
 
@@ -107,47 +89,31 @@ impl<S: Storage> TestNode<S> {
     pub(crate) fn write(&mut self, change: Change) {
         let mut bytes = Vec::new();
         let first = self.first();
-        let State {
-            hard_state,
-            snapshot,
-            log,
-        } = &mut self.state;
+        let State { hard_state, snapshot, log } = &mut self.state;
         let mut term = hard_state.term.max(Term(1));
         let entry = |term: Term, number: usize| Entry {
             term,
             payload: Payload::Command(Command::Write {
                 session: SessionId { index: 1, nonce: 2 },
                 sequence: Sequence(number as u64),
-                write: Write::CreateQueue {
-                    label: Label(number as i64),
-                },
+                write: Write::CreateQueue { label: Label(number as i64) },
             }),
         };
         match change {
             Change::Append(count) => {
-                let new: Vec<_> = (0..usize::from(count))
-                    .map(|more| entry(term, log.len() + more))
-                    .collect();
+                let new: Vec<_> = (0..usize::from(count)).map(|more| entry(term, log.len() + more)).collect();
                 self.writer.batch(None, None, &new, &mut bytes);
                 log.extend(new);
             }
             Change::Vote => {
-                (term, *hard_state) = (
-                    Term(term.0 + 1),
-                    HardState {
-                        term: Term(term.0 + 1),
-                        voted_for: Some(NodeId(3)),
-                    },
-                );
+                (term, *hard_state) =
+                    (Term(term.0 + 1), HardState { term: Term(term.0 + 1), voted_for: Some(NodeId(3)) });
                 debug_assert_eq!(term, hard_state.term);
                 self.writer.batch(Some(*hard_state), None, &[], &mut bytes);
             }
             Change::Overwrite { back } => {
                 let keep = log.len().saturating_sub(back.into());
-                *hard_state = HardState {
-                    term: Term(term.0 + 1),
-                    voted_for: None,
-                };
+                *hard_state = HardState { term: Term(term.0 + 1), voted_for: None };
                 let new = [entry(hard_state.term, keep)];
                 let from = LogIndex(first + keep as u64 + 1);
                 self.writer.batch(Some(*hard_state), Some(from), &new, &mut bytes);

@@ -21,18 +21,13 @@ use crate::storages::KINDS;
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 
 fn entry(term: u64, nonce: u64) -> Entry<Command> {
-    Entry {
-        term: Term(term),
-        payload: Payload::Command(Command::OpenSession { nonce }),
-    }
+    Entry { term: Term(term), payload: Payload::Command(Command::OpenSession { nonce }) }
 }
 
 /// Returns a log of three terms, each of which starts with a no-op.
 fn log() -> Vec<Entry<Command>> {
     let mut log: Vec<_> = (0..24).map(|number| entry(1 + number / 8, number)).collect();
-    log.iter_mut()
-        .step_by(8)
-        .for_each(|entry| entry.payload = Payload::NoOp);
+    log.iter_mut().step_by(8).for_each(|entry| entry.payload = Payload::NoOp);
     log
 }
 
@@ -61,17 +56,13 @@ impl LogFile {
             data: (0..bytes).map(|at| (at % 251) as u8).collect(),
         };
         file.term = snapshot.last_included_term;
-        let hard_state = HardState {
-            term: file.term,
-            voted_for: None,
-        };
+        let hard_state = HardState { term: file.term, voted_for: None };
         file.writer.whole(Some(&snapshot), hard_state, &[], &mut file.bytes);
         file
     }
 
     fn flush(&mut self, hard_state: Option<HardState>, truncate_from: Option<u64>, append: &[Entry<Command>]) {
-        self.writer
-            .batch(hard_state, truncate_from.map(LogIndex), append, &mut self.bytes);
+        self.writer.batch(hard_state, truncate_from.map(LogIndex), append, &mut self.bytes);
         self.writer.acknowledge(self.writer.written(), &mut self.bytes);
     }
 
@@ -115,17 +106,12 @@ fn store_on<'a>(disk: &'a FaultyDisk, config: &'a ClusterConfig, files: &[&LogFi
         }
         disk.0.flush(folder.to_str().unwrap());
     }
-    Store {
-        files: Files(disk),
-        config,
-    }
+    Store { files: Files(disk), config }
 }
 
 fn survey(files: &[&LogFile]) -> Survey {
     let disk = FaultyDisk(CrashDisk::default(), String::new());
-    store_on(&disk, &config("/data", StorageKind::Log), files)
-        .survey(None)
-        .unwrap()
+    store_on(&disk, &config("/data", StorageKind::Log), files).survey(None).unwrap()
 }
 
 fn plan(files: &[&LogFile]) -> RecoveryPlan {
@@ -156,9 +142,7 @@ fn a_flipped_bit_in_another_record_of_each_copy_loses_nothing() {
     let mut merged = 0;
     for round in 0..1_000 {
         let copies = 2 + round % 2;
-        let mut files: Vec<_> = (1..=copies)
-            .map(|node| LogFile::new(node as u8).with(&log, 1))
-            .collect();
+        let mut files: Vec<_> = (1..=copies).map(|node| LogFile::new(node as u8).with(&log, 1)).collect();
         let mut records = files[0].records();
         // Without the last marker, which only confirms the others.
         let mut ranges: Vec<_> = records.windows(2).map(|pair| pair[0]..pair[1]).collect();
@@ -204,17 +188,9 @@ fn a_merged_log_has_no_hole_and_names_its_loss() {
 #[test]
 fn an_entry_that_is_damaged_everywhere_ends_the_log() {
     let log = log();
-    let files = [1, 2, 3].map(|node| {
-        LogFile::new(node)
-            .with(&log[..10], 1)
-            .with_damaged(&log[10])
-            .with(&log[11..], 1)
-    });
+    let files = [1, 2, 3].map(|node| LogFile::new(node).with(&log[..10], 1).with_damaged(&log[10]).with(&log[11..], 1));
     let plan = plan(&files.each_ref());
-    assert_eq!(
-        (&plan.state.log[..], plan.may_lose, &plan.unread[..]),
-        (&log[..10], true, &NODES[..])
-    );
+    assert_eq!((&plan.state.log[..], plan.may_lose, &plan.unread[..]), (&log[..10], true, &NODES[..]));
 }
 
 /// The intact copy is that of a former leader, whose last entries were never committed.
@@ -225,10 +201,7 @@ fn a_damaged_copy_of_a_later_term_replaces_the_end_of_an_intact_one() {
     let first = LogFile::new(1).with(&stale, 1);
     let mut second = LogFile::new(2).with(&log, 1);
     second.bytes[100..400].fill(0);
-    let mut third = LogFile::new(3)
-        .with(&stale[..5], 1)
-        .with_damaged(&stale[5])
-        .with(&stale[6..], 1);
+    let mut third = LogFile::new(3).with(&stale[..5], 1).with_damaged(&stale[5]).with(&stale[6..], 1);
     third.flush(None, Some(17), &log[16..]);
     for later in [&second, &third] {
         let plan = plan(&[&first, later]);
@@ -241,10 +214,7 @@ fn a_damaged_copy_of_a_later_term_replaces_the_end_of_an_intact_one() {
 fn a_repeated_command_gives_no_entry_a_wrong_place() {
     let log = [1, 2, 3, 4, 3, 5].map(|nonce| entry(1, nonce));
     let first = LogFile::new(1).with(&log[..3], 1);
-    let second = LogFile::new(2)
-        .with(&log[..3], 1)
-        .with_damaged(&log[3])
-        .with(&log[4..], 1);
+    let second = LogFile::new(2).with(&log[..3], 1).with_damaged(&log[3]).with(&log[4..], 1);
     let plan = plan(&[&first, &second]);
     assert!(plan.state.log == log[..3] && plan.may_lose);
 }
@@ -262,23 +232,15 @@ fn snapshots_are_merged_too() {
             file.bytes[part * RECORD_SNAPSHOT_BYTES_MAX + 500] ^= 1;
         }
         let plan = plan(&files.each_ref());
-        assert!(
-            plan.state.snapshot == expected && plan.state.log == log[9..] && !plan.may_lose,
-            "{parts:?}"
-        );
+        assert!(plan.state.snapshot == expected && plan.state.log == log[9..] && !plan.may_lose, "{parts:?}");
     }
     // One copy lacks its snapshot, which is earlier or later than that of the other.
-    let first = LogFile::with_snapshot(1, 9, 999)
-        .with(&log[9..20], 1)
-        .with_damaged(&log[20]);
+    let first = LogFile::with_snapshot(1, 9, 999).with(&log[9..20], 1).with_damaged(&log[20]);
     for last in [3, 14] {
         let mut second = file(2, last, 999);
         second.bytes[500] ^= 1;
         let plan = plan(&[&first, &second]);
-        assert!(
-            plan.state.snapshot_index() == LogIndex(9) && plan.state.log == log[9..],
-            "{last}"
-        );
+        assert!(plan.state.snapshot_index() == LogIndex(9) && plan.state.log == log[9..], "{last}");
     }
 }
 
@@ -295,23 +257,15 @@ fn the_plan_names_the_voters_that_can_have_more() {
     rejoining.flush(Some(HardState { term, voted_for }), None, &[]);
     let found = survey(&[&LogFile::new(1), &rejoining, &file(3, 20)]);
     let conditions: Vec<_> = found.copies.iter().map(|copy| &copy.condition).collect();
-    assert!(matches!(
-        conditions[..],
-        [Condition::Empty, Condition::InDoubt(..), Condition::Intact(_)]
-    ));
+    assert!(matches!(conditions[..], [Condition::Empty, Condition::InDoubt(..), Condition::Intact(_)]));
     let one = found.plan.unwrap();
     assert!(one.state.log == log && one.may_lose && !one.can_elect);
     // The new voters of a joint configuration can have gone on without the old ones.
     let mut joint = Configuration::of_voters(&[1, 2, 3, 4].map(NodeId));
     joint.is_joint = true;
     joint.members[3].is_voter = false;
-    joint.members[..3]
-        .iter_mut()
-        .for_each(|member| member.goal = Standing::Outside);
-    let change = [Entry {
-        term,
-        payload: Payload::Configuration(Box::new(joint)),
-    }];
+    joint.members[..3].iter_mut().for_each(|member| member.goal = Standing::Outside);
+    let change = [Entry { term, payload: Payload::Configuration(Box::new(joint)) }];
     let old = plan(&[1, 2, 3].map(|node| file(node, 24).with(&change, 1)).each_ref());
     assert!(old.may_lose && old.unread == [NodeId(4)]);
 }
@@ -325,17 +279,9 @@ fn copies_of_two_histories_are_never_mixed() {
         LogFile::new(2).with(&restored[..2], 1).with_damaged(&restored[2]),
         LogFile::new(2).with(&[entry(1, 77)], 1),
     ] {
-        assert!(
-            survey(&[&ours, &other])
-                .plan
-                .is_err_and(|why| why.contains("different clusters or epochs"))
-        );
+        assert!(survey(&[&ours, &other]).plan.is_err_and(|why| why.contains("different clusters or epochs")));
     }
-    assert!(
-        survey(&[&LogFile::new(1)])
-            .plan
-            .is_err_and(|why| why.contains("no copy has an entry"))
-    );
+    assert!(survey(&[&LogFile::new(1)]).plan.is_err_and(|why| why.contains("no copy has an entry")));
 }
 
 /// The recovery replaces its own copies. No node may start meanwhile, and a repetition must find the same log.
@@ -344,21 +290,11 @@ fn copies_of_two_histories_are_never_mixed() {
 fn a_recovery_can_be_interrupted_at_every_step() {
     let (disk, config) = (FaultyDisk::new("recover".to_owned()), config("/data", StorageKind::Log));
     let log = log();
-    let file = |node, at: usize| {
-        LogFile::new(node)
-            .with(&log[..at], 4)
-            .with_damaged(&log[at])
-            .with(&log[at + 1..], 4)
-    };
+    let file = |node, at: usize| LogFile::new(node).with(&log[..at], 4).with_damaged(&log[at]).with(&log[at + 1..], 4);
     // Node 4 has joined, and is no member afterwards.
     let files = [file(2, 5), file(4, 15)];
     store_on(&disk, &config, &files.each_ref());
-    let recover = |store: Store<'_>| {
-        store
-            .survey(None)
-            .and_then(|survey| store.recover(&NODES, survey, None))
-            .is_ok()
-    };
+    let recover = |store: Store<'_>| store.survey(None).and_then(|survey| store.recover(&NODES, survey, None)).is_ok();
     let payloads = |log: &[Entry<Command>]| log.iter().map(|entry| entry.payload.clone()).collect::<Vec<_>>();
     at_every_step(&disk, &config, recover, |store, is_done| {
         let read = || NODES.map(|node| store.read(node).map(State::from).ok());
@@ -368,10 +304,7 @@ fn a_recovery_can_be_interrupted_at_every_step() {
         let states = read().map(Option::unwrap);
         assert!(states.iter().all(|state| *state == states[0]) && payloads(&states[0].log) == payloads(&log));
         for (file, node) in files.iter().zip([2, 4]) {
-            let kept = store
-                .files
-                .0
-                .read(Path::new(&format!("/data/node-{node}/replaced-1/first.wal")));
+            let kept = store.files.0.read(Path::new(&format!("/data/node-{node}/replaced-1/first.wal")));
             assert_eq!(kept.unwrap(), file.bytes);
         }
     });

@@ -168,10 +168,7 @@ fn the_log_starts_again_under_steady_load() {
     // The header of the log counts its starts (https://sqlite.org/fileformat2.html#wal_file_format).
     let starts = || {
         let mut header = [0; 16];
-        fs::File::open(folder.path().join("node.db-wal"))
-            .unwrap()
-            .read_exact(&mut header)
-            .unwrap();
+        fs::File::open(folder.path().join("node.db-wal")).unwrap().read_exact(&mut header).unwrap();
         u32::from_be_bytes(header[12..].try_into().unwrap())
     };
     for _ in 0..2_000 {
@@ -225,9 +222,7 @@ fn killed(folder: &Path) -> State {
     }
     // This moves everything from the write-ahead log to the database file. Later flushes stay in the log.
     let connection = rusqlite::Connection::open(folder.join(FILE)).unwrap();
-    connection
-        .query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))
-        .unwrap();
+    connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(())).unwrap();
     for _ in 0..6 {
         node.write(Change::Append(2));
         assert!(node.flush());
@@ -296,18 +291,12 @@ fn a_flipped_bit_is_noticed_after_a_power_failure() {
         let file = |name| folder.path().join(name);
         let boot = |folder: &Path| TestNode::boot(Files::REAL.storage_in(folder, StorageKind::Sqlite).unwrap());
         let pages = format!("PRAGMA page_size = {page_bytes}; PRAGMA journal_mode = WAL");
-        rusqlite::Connection::open(file(FILE))
-            .unwrap()
-            .execute_batch(&pages)
-            .unwrap();
+        rusqlite::Connection::open(file(FILE)).unwrap().execute_batch(&pages).unwrap();
         let mut node = boot(folder.path()).unwrap();
         let mut flush = || {
             node.write(Change::Append(2));
             assert!(node.flush());
-            (
-                fs::read(file(PROMISED)).unwrap(),
-                fs::read(file("node.db-wal")).unwrap(),
-            )
+            (fs::read(file(PROMISED)).unwrap(), fs::read(file("node.db-wal")).unwrap())
         };
         let [(promised, _), _, _, (_, before_last), (_, whole)] = std::array::from_fn(|_| flush());
         for at in (0..32).chain((32..before_last.len()).step_by(page_bytes + 99)) {
@@ -407,9 +396,7 @@ fn a_damaged_free_list_is_noticed() {
         bytes[first_number..first_number + 4].copy_from_slice(&2_u32.to_be_bytes());
         fs::write(&file, bytes).unwrap();
         let read = storage().read();
-        let Err(StorageReadError::Refused(why, _)) = read else {
-            panic!("with the old schema: {has_old_schema}")
-        };
+        let Err(StorageReadError::Refused(why, _)) = read else { panic!("with the old schema: {has_old_schema}") };
         assert!(why.contains("the structure of its database is damaged"), "{why}");
         let check = |row: &rusqlite::Row<'_>| row.get::<_, String>(0);
         let result = connect().query_row("PRAGMA integrity_check", [], check).unwrap();
@@ -533,11 +520,7 @@ fn a_long_log_is_reported_and_emptied() {
         assert!(log_bytes() < LONG, "{}", log_bytes());
     });
     let warnings = fs::read_to_string(warnings).unwrap();
-    assert_eq!(
-        warnings.matches("another program keeps reading").count(),
-        1,
-        "{warnings}"
-    );
+    assert_eq!(warnings.matches("another program keeps reading").count(), 1, "{warnings}");
 }
 
 /// Another program that writes to the database delays the node, but breaks nothing.
@@ -570,16 +553,9 @@ fn a_database_that_another_program_has_locked_is_not_called_damaged() {
     let expected = node.state;
     drop(node.storage);
     let other = rusqlite::Connection::open(folder.path().join(FILE)).unwrap();
-    other
-        .execute_batch("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE; COMMIT")
-        .unwrap();
-    let Err(StorageReadError::Disk(error)) = storage().read() else {
-        panic!("the system refuses")
-    };
-    assert_eq!(
-        error.message_for("the system"),
-        "the system refused to open the database: database is locked"
-    );
+    other.execute_batch("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE; COMMIT").unwrap();
+    let Err(StorageReadError::Disk(error)) = storage().read() else { panic!("the system refuses") };
+    assert_eq!(error.message_for("the system"), "the system refused to open the database: database is locked");
     drop(other);
     assert_eq!(TestNode::boot(storage()).unwrap().state, expected);
 }
@@ -595,14 +571,9 @@ fn a_person_can_read_the_committed_operations() {
     node.storage.applied(raft_core::LogIndex(2));
     let person = rusqlite::Connection::open(folder.path().join(FILE)).unwrap();
     let mut rows = person.prepare("SELECT log_index, term, data FROM committed").unwrap();
-    let rows: Vec<(i64, i64, String)> = rows
-        .query_map([], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))
-        .unwrap()
-        .map(Result::unwrap)
-        .collect();
-    let [(1, 1, _), (2, 1, second)] = &rows[..] else {
-        panic!("{rows:?}")
-    };
+    let rows: Vec<(i64, i64, String)> =
+        rows.query_map([], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?))).unwrap().map(Result::unwrap).collect();
+    let [(1, 1, _), (2, 1, second)] = &rows[..] else { panic!("{rows:?}") };
     let data: serde_json::Value = serde_json::from_str(second).unwrap();
     assert_eq!(data["Write"]["write"]["CreateQueue"]["label"], 1, "{data}");
 }

@@ -141,10 +141,7 @@ fn a_path_that_is_not_a_folder_is_refused() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("file");
         fs::write(&file, "").unwrap();
-        let why = Files::REAL
-            .storage_in(&file, kind)
-            .err()
-            .expect("a file cannot contain files");
+        let why = Files::REAL.storage_in(&file, kind).err().expect("a file cannot contain files");
         assert!(why.contains("Not a directory"), "{why}");
     }
 }
@@ -188,11 +185,7 @@ fn a_conversion_without_enough_space_keeps_the_old_data() {
         let converted = Store::of(&config).convert(IDENTITY.node, StorageKind::Sqlite);
         fs::remove_file(ballast).unwrap();
         let Err(why) = converted else { break };
-        assert_eq!(
-            stored(&config),
-            (StorageKind::Log, expected.clone()),
-            "{free} bytes: {why}"
-        );
+        assert_eq!(stored(&config), (StorageKind::Log, expected.clone()), "{free} bytes: {why}");
         refused += 1;
     }
     assert_eq!(stored(&config), (StorageKind::Sqlite, expected));
@@ -261,9 +254,7 @@ fn a_copy_without_its_end_is_refused() {
         for length in (1..whole.len()).step_by(499) {
             fs::write(&file, &whole[..length]).unwrap();
             assert!(
-                Store::of(&config)
-                    .restore(&[IDENTITY.node], &copies.folder, None)
-                    .is_err(),
+                Store::of(&config).restore(&[IDENTITY.node], &copies.folder, None).is_err(),
                 "{kind}: {length} bytes"
             );
         }
@@ -277,35 +268,23 @@ fn an_epoch_belongs_to_one_restore_of_one_backup() {
     let config = config_in(folder.path());
     let [monday, tuesday] = ["monday", "tuesday"].map(|day| {
         write_some(&config, StorageKind::Log);
-        Store::of(&config)
-            .backup(IDENTITY.node, &folder.path().join(day))
-            .unwrap();
+        Store::of(&config).backup(IDENTITY.node, &folder.path().join(day)).unwrap();
         folder.path().join(day)
     });
     let on_new_disk = |from: &Path, epoch| {
         let disk = tempfile::tempdir().unwrap();
-        Store::of(&config_in(disk.path()))
-            .restore(&[NodeId(1)], from, epoch)
-            .map(|restored| restored.epoch)
+        Store::of(&config_in(disk.path())).restore(&[NodeId(1)], from, epoch).map(|restored| restored.epoch)
     };
     let epoch = on_new_disk(&monday, None).unwrap();
     assert!((0..4).any(|_| on_new_disk(&monday, None).unwrap() != epoch));
     assert_eq!(on_new_disk(&monday, Some(epoch)), Ok(epoch));
-    assert!(
-        on_new_disk(&tuesday, Some(epoch))
-            .unwrap_err()
-            .contains("does not belong to this backup")
-    );
+    assert!(on_new_disk(&tuesday, Some(epoch)).unwrap_err().contains("does not belong to this backup"));
     let join = || Store::of(&config).restore(&[IDENTITY.node], &monday, Some(epoch));
     join().unwrap();
     write_some(&config, StorageKind::Log);
     assert!(join().unwrap_err().contains("must not go back in time alone"));
     fs::rename(config.folder_of(IDENTITY.node), monday.join("node-3")).unwrap();
-    assert!(
-        on_new_disk(&monday, None)
-            .unwrap_err()
-            .contains("different clusters or epochs")
-    );
+    assert!(on_new_disk(&monday, None).unwrap_err().contains("different clusters or epochs"));
 }
 
 /// Four new nodes of seven could elect a leader without any data.
@@ -318,10 +297,5 @@ fn added_members_are_noticed_before_they_start() {
     assert_eq!(Store::of(&config).check_members(), Ok(()));
     config.nodes.push(config.nodes[0].clone());
     config.nodes[3].id = NodeId(4);
-    assert!(
-        Store::of(&config)
-            .check_members()
-            .unwrap_err()
-            .contains("a cluster of 3")
-    );
+    assert!(Store::of(&config).check_members().unwrap_err().contains("a cluster of 3"));
 }

@@ -38,15 +38,10 @@ fn body(line: Line, kind: ValueKind, depth: u32, random: &mut ChaCha8Rng) -> Vec
             (vec![Bool, Bool], binary(&[And, Or, Equal, NotEqual])),
             (vec![Number, Number], binary(&comparisons)),
         ],
-        Number => vec![(
-            vec![Number, Number],
-            binary(&[Add, Subtract, Multiply, Divide, Remainder, Min, Max]),
-        )],
+        Number => vec![(vec![Number, Number], binary(&[Add, Subtract, Multiply, Divide, Remainder, Min, Max]))],
     };
     shapes.push((vec![Bool, kind, kind], EditOperation::If));
     let (parts, last) = shapes.choose(random).unwrap();
-    let parts = parts
-        .iter()
-        .flat_map(|kind| body(line, *kind, random.random_range(0..depth), random));
+    let parts = parts.iter().flat_map(|kind| body(line, *kind, random.random_range(0..depth), random));
     parts.chain([*last]).collect()
 }

@@ -32,20 +32,14 @@ fn scenario(seed: u64, ablate: Option<Rule>) -> Scenario {
 
 #[test]
 fn the_own_text_of_each_line_gives_the_unedited_run() {
-    let all = Edits::from(Vec::from_iter(
-        Line::ALL.iter().map(|line| own_text(*line).all()[0].clone()),
-    ));
+    let all = Edits::from(Vec::from_iter(Line::ALL.iter().map(|line| own_text(*line).all()[0].clone())));
     for seed in 0..sweep::size(20, 400) {
         let plain = scenario(seed, None);
         let expected = sim::run(&plain, |_| true);
         for edits in [&own_text(Line::ALL[seed as usize % Line::ALL.len()]), &all] {
             let edited = plain.clone().edited(edits);
             let outcome = sim::run(&edited, |_| true);
-            assert_eq!(
-                (outcome.trace_hash, outcome.violation),
-                (expected.trace_hash, None),
-                "seed {seed}"
-            );
+            assert_eq!((outcome.trace_hash, outcome.violation), (expected.trace_hash, None), "seed {seed}");
         }
         if seed < sweep::size(1, 20) {
             assert_eq!(first_difference(&plain.edited(&all)), None, "seed {seed}");
@@ -57,14 +51,8 @@ fn the_own_text_of_each_line_gives_the_unedited_run() {
 fn a_switch_and_the_edit_that_says_the_same_give_the_same_run() {
     for (rule, text) in [
         (Rule::VoteOnce, "is_vote_free = true"),
-        (
-            Rule::CompareTermBeforeLength,
-            "is_up_to_date = their_index >= our_index",
-        ),
-        (
-            Rule::FullMajority,
-            "votes_needed = (voters / 2).max(1); copies_needed = (voters / 2).max(1)",
-        ),
+        (Rule::CompareTermBeforeLength, "is_up_to_date = their_index >= our_index"),
+        (Rule::FullMajority, "votes_needed = (voters / 2).max(1); copies_needed = (voters / 2).max(1)"),
         (Rule::RefuseStaleAppend, "obeys_leader = true"),
         (Rule::CommitOwnTermOnly, "may_commit = true"),
         (Rule::CommitBoundedByMatch, "follower_commit = leader_commit"),
@@ -92,11 +80,7 @@ fn no_edit_makes_a_node_panic_hang_or_grow() {
         let end = Instant(4_000_000);
         let edited = scenario(seed, None).edited(&edits);
         let label = trace::edits::label(&edits).unwrap();
-        assert_eq!(
-            file::read(&file::write(&edited).unwrap()).as_ref(),
-            Ok(&edited),
-            "{label}"
-        );
+        assert_eq!(file::read(&file::write(&edited).unwrap()).as_ref(), Ok(&edited), "{label}");
         let run = std::panic::catch_unwind(|| {
             let (world, outcome) = sim::run_up_to(&edited, end, |_| true);
             assert!(outcome.events < 1_000_000, "{} events", outcome.events);

@@ -21,11 +21,7 @@ fn the_text_of_each_line_decides_as_its_function_does() {
                 raft_core::ValueKind::Number => number / 4_u64.pow(position) % 4,
             };
             let arguments = Vec::from_iter((0..).zip(line.arguments()).map(value));
-            assert_eq!(
-                edits.decide(line, &arguments),
-                line.decide(&arguments),
-                "{line:?} {arguments:?}"
-            );
+            assert_eq!(edits.decide(line, &arguments), line.decide(&arguments), "{line:?} {arguments:?}");
         }
     }
 }
@@ -58,32 +54,21 @@ fn a_body_means_what_it_means_in_rust() {
         assert_eq!(result(&format!("copies_needed = {body}"), &[5]), expected, "{body}");
     }
     let both = parse("copies_needed = 1\r\n votes_needed=voters;\n").unwrap();
-    assert_eq!(
-        Vec::from_iter(both.all().iter().map(text)),
-        ["votes_needed = voters", "copies_needed = 1"]
-    );
+    assert_eq!(Vec::from_iter(both.all().iter().map(text)), ["votes_needed = voters", "copies_needed = 1"]);
 }
 
 #[test]
 fn an_error_points_at_its_place_and_says_what_helps() {
     for (text, marked, advice) in [
         ("copies_neded = 1", "copies_neded", "Did you mean “copies_needed”?"),
-        (
-            "is_up_to_date = their_trem >= our_term",
-            "their_trem",
-            "Did you mean “their_term”?",
-        ),
+        ("is_up_to_date = their_trem >= our_term", "their_trem", "Did you mean “their_term”?"),
         ("may_commit = True", "True", "Did you mean “true”?"),
         ("may_commit = entry_term = our_term", "=", "“==”"),
         ("may_commit = entry_term ≥ our_term", "≥", "“>=”"),
         ("may_commit = 1 < entry_term < 3", "<", "cannot be chained"),
         ("is_vote_free = has_voted and voted_for_them", "and", "“&&”"),
         ("is_vote_free = not has_voted", "not", "“!”"),
-        (
-            "may_commit = entry_term",
-            "entry_term",
-            "needs true or false, but this is a number",
-        ),
+        ("may_commit = entry_term", "entry_term", "needs true or false, but this is a number"),
         ("votes_needed = (voters > 1) + 1", "(voters > 1)", "“+” needs a number"),
         ("votes_needed = if voters > 1 { 1 }", "", "“else” must follow"),
         ("votes_needed = (voters", "", "“)” must follow"),
@@ -99,36 +84,21 @@ fn an_error_points_at_its_place_and_says_what_helps() {
         assert!(error.why.contains(advice), "{text}: {error}");
     }
     let text = "votes_needed = 1\ncopies_needed = wähler";
-    assert_eq!(
-        parse(text).unwrap_err().pointed_at(text),
-        "copies_needed = wähler\n                ^^^^^^"
-    );
+    assert_eq!(parse(text).unwrap_err().pointed_at(text), "copies_needed = wähler\n                ^^^^^^");
 }
 
 #[test]
 fn the_size_of_an_edit_is_limited() {
-    for (part, advice) in [
-        ("(", "deeply"),
-        ("!", "deeply"),
-        ("if ", "deeply"),
-        ("1.min(", "deeply"),
-        ("1 + ", "64 values"),
-    ] {
+    for (part, advice) in
+        [("(", "deeply"), ("!", "deeply"), ("if ", "deeply"), ("1.min(", "deeply"), ("1 + ", "64 values")]
+    {
         let text = format!("votes_needed = {}1", part.repeat(1_000));
         assert!(parse(&text).unwrap_err().why.contains(advice), "{part}");
     }
-    assert!(
-        parse(&" ".repeat(TEXT_BYTES_MAX + 1))
-            .unwrap_err()
-            .why
-            .contains("bytes")
-    );
-    for operations in [
-        vec![],
-        vec![EditOperation::Bool(true)],
-        vec![EditOperation::Argument(1)],
-        vec![EditOperation::If],
-    ] {
+    assert!(parse(&" ".repeat(TEXT_BYTES_MAX + 1)).unwrap_err().why.contains("bytes"));
+    for operations in
+        [vec![], vec![EditOperation::Bool(true)], vec![EditOperation::Argument(1)], vec![EditOperation::If]]
+    {
         let stored = postcard::to_vec(&vec![("votes_needed", &operations)]).unwrap();
         assert!(postcard::from_bytes::<Edits>(&stored).is_err());
         assert_eq!(Edit::new(Line::VotesNeeded, operations), None);

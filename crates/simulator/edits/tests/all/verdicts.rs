@@ -14,18 +14,10 @@ fn check_replay(found: &Finding, edits: &Edits) {
     let saved = file::read(&file::write(&found.scenario).unwrap()).expect(&label);
     assert_eq!(&saved.settings.edits, edits);
     assert!((3..=5).contains(&saved.settings.nodes), "{label}");
-    assert_eq!(
-        sim::run(&saved, |_| true).violation.as_ref(),
-        Some(&found.violation),
-        "{label}"
-    );
+    assert_eq!(sim::run(&saved, |_| true).violation.as_ref(), Some(&found.violation), "{label}");
     let difference = first_difference(&saved).expect(&label);
     let (line, arguments) = (difference.line, &difference.arguments);
-    assert_ne!(
-        edits.decide(line, arguments),
-        line.decide(arguments),
-        "{label}: {difference:?}"
-    );
+    assert_ne!(edits.decide(line, arguments), line.decide(arguments), "{label}: {difference:?}");
     assert!(difference.at <= found.violation.at, "{label}");
 }
 
@@ -38,24 +30,10 @@ fn verdict(edits: &Edits) -> Verdict {
 
 #[track_caller]
 fn assert_unsafe(text: &str) {
-    let Verdict::Unsafe(found) = verdict(&parse(text).unwrap()) else {
-        panic!("{text} is not found unsafe")
-    };
-    let harms = [
-        Guarantee::ElectionSafety,
-        Guarantee::StateMachineSafety,
-        Guarantee::Linearizable,
-    ];
-    assert!(
-        harms.contains(&found.violation.guarantee),
-        "{text}: {}",
-        found.violation
-    );
-    assert!(
-        found.scenario.moves.len() <= 120,
-        "{text}: {} moves",
-        found.scenario.moves.len()
-    );
+    let Verdict::Unsafe(found) = verdict(&parse(text).unwrap()) else { panic!("{text} is not found unsafe") };
+    let harms = [Guarantee::ElectionSafety, Guarantee::StateMachineSafety, Guarantee::Linearizable];
+    assert!(harms.contains(&found.violation.guarantee), "{text}: {}", found.violation);
+    assert!(found.scenario.moves.len() <= 120, "{text}: {} moves", found.scenario.moves.len());
 }
 
 const STALLS: [(&str, &str); 6] = [
@@ -64,28 +42,15 @@ const STALLS: [(&str, &str); 6] = [
         "even without a fault",
     ),
     ("copies_needed = voters", "when one node is down"),
-    (
-        "votes_needed = if voters == 4 { 5 } else { voters / 2 + 1 }",
-        "even without a fault, in a cluster of 4 nodes",
-    ),
+    ("votes_needed = if voters == 4 { 5 } else { voters / 2 + 1 }", "even without a fault, in a cluster of 4 nodes"),
     ("may_commit = oldest_term == our_term", "crashed and started again"),
-    (
-        "copies_needed = (voters / 2).max(1); votes_needed = voters + 1 - (voters / 2).max(1)",
-        "when one node is down",
-    ),
-    (
-        "is_up_to_date = their_term >= our_term && their_index >= our_index",
-        "after some faults",
-    ),
+    ("copies_needed = (voters / 2).max(1); votes_needed = voters + 1 - (voters / 2).max(1)", "when one node is down"),
+    ("is_up_to_date = their_term >= our_term && their_index >= our_index", "after some faults"),
 ];
 
 #[test]
 fn a_small_search_finds_the_harm_of_the_usual_mistakes() {
-    for text in [
-        "copies_needed = 1",
-        "is_up_to_date = their_term >= our_term",
-        "match_index = our_index",
-    ] {
+    for text in ["copies_needed = 1", "is_up_to_date = their_term >= our_term", "match_index = our_index"] {
         assert_unsafe(text);
     }
 }
@@ -93,9 +58,7 @@ fn a_small_search_finds_the_harm_of_the_usual_mistakes() {
 #[test]
 fn a_confirmed_push_is_lost_after_the_crash_of_its_leader() {
     for text in ["copies_needed = 1", "is_up_to_date = their_term >= our_term"] {
-        let Verdict::Unsafe(found) = verdict(&parse(text).unwrap()) else {
-            panic!("{text}")
-        };
+        let Verdict::Unsafe(found) = verdict(&parse(text).unwrap()) else { panic!("{text}") };
         let told = found.scenario.moves.iter().filter_map(|(_, next)| match next {
             Move::Call(_, _, QueueCall::Push(10..=99)) => Some("push"),
             Move::Call(_, _, QueueCall::Pop) => Some("pop"),
@@ -111,11 +74,7 @@ fn a_confirmed_push_is_lost_after_the_crash_of_its_leader() {
 fn the_first_difference_is_told_with_its_values() {
     let edits = parse("is_up_to_date = their_term >= our_term").unwrap();
     let difference = first_difference(&verdict(&edits).finding().unwrap().scenario).unwrap();
-    assert!(
-        difference
-            .text(&edits)
-            .ends_with("our_index = 4): 1 >= 1 is true. Raft says false.")
-    );
+    assert!(difference.text(&edits).ends_with("our_index = 4): 1 >= 1 is true. Raft says false."));
 }
 
 #[test]
@@ -127,26 +86,15 @@ fn a_stall_is_known_early_with_its_condition() {
             effort.way != Way::Plays
         });
         let stall = known.expect(text);
-        assert!(
-            stopped.is_none() && stall.condition.ends_with(condition),
-            "{text}: {}",
-            stall.condition
-        );
+        assert!(stopped.is_none() && stall.condition.ends_with(condition), "{text}: {}", stall.condition);
         check_replay(&stall.finding, &edits);
         let mut run = stall.finding.scenario;
         let calls_max = if stall.condition == "after some faults" { 30 } else { 2 };
-        assert!(
-            run.operations.len() <= calls_max && run.settings.commits_within() <= 16,
-            "{text}"
-        );
+        assert!(run.operations.len() <= calls_max && run.settings.commits_within() <= 16, "{text}");
         // The short wait hides no commit.
         run.settings.timeouts_spared = 0;
         let violation = sim::run(&run, |_| true).violation;
-        assert_eq!(
-            violation.map(|it| it.guarantee),
-            Some(Guarantee::CommitsInTime),
-            "{text}"
-        );
+        assert_eq!(violation.map(|it| it.guarantee), Some(Guarantee::CommitsInTime), "{text}");
     }
 }
 
@@ -184,25 +132,16 @@ fn a_stall_is_no_harm_and_slow_is_no_stall() {
         "election_timeout = drawn * 40",
         "election_timeout = drawn * 1000",
     ] {
-        let Verdict::NothingFound(searched) = verdict(&parse(text).unwrap()) else {
-            panic!("{text}")
-        };
-        assert!(
-            searched.costs.iter().any(|(_, edited, raft)| edited != raft) || text.contains("timeout"),
-            "{text}"
-        );
+        let Verdict::NothingFound(searched) = verdict(&parse(text).unwrap()) else { panic!("{text}") };
+        assert!(searched.costs.iter().any(|(_, edited, raft)| edited != raft) || text.contains("timeout"), "{text}");
     }
 }
 
 #[test]
 #[ignore = "takes minutes: cargo xtask test --only long"]
 fn nothing_is_found_in_the_own_text_of_all_lines() {
-    let all = Edits::from(Vec::from_iter(
-        Line::ALL.iter().map(|line| own_text(*line).all()[0].clone()),
-    ));
-    let Verdict::NothingFound(searched) = verdict(&all) else {
-        panic!("Raft itself is found wrong")
-    };
+    let all = Edits::from(Vec::from_iter(Line::ALL.iter().map(|line| own_text(*line).all()[0].clone())));
+    let Verdict::NothingFound(searched) = verdict(&all) else { panic!("Raft itself is found wrong") };
     assert_eq!(searched.broken, None);
     assert!(searched.costs.iter().all(|(_, edited, raft)| edited == raft));
 }
@@ -217,8 +156,6 @@ fn each_run_that_is_reported_for_a_random_edit_replays() {
             effort.done < 0.09
         });
         let found = verdict.as_ref().and_then(Verdict::finding).into_iter();
-        found
-            .chain(stall.as_ref().map(|stall| &stall.finding))
-            .for_each(|found| check_replay(found, &edits));
+        found.chain(stall.as_ref().map(|stall| &stall.finding)).for_each(|found| check_replay(found, &edits));
     }
 }

@@ -11,21 +11,10 @@ use sim::{Fault, FaultKinds, FaultSpec, Move, Scenario, ScenarioOptions, Setting
 
 use crate::{BYTES_MAX, case, confirmed, searched};
 
-const TWO_TERMS: Bounds = Bounds {
-    terms: 2,
-    commands: 0,
-    messages: 1,
-    writes: 0,
-    crashes: 0,
-    wipes: 0,
-    changes: 0,
-    transfers: 0,
-};
+const TWO_TERMS: Bounds =
+    Bounds { terms: 2, commands: 0, messages: 1, writes: 0, crashes: 0, wipes: 0, changes: 0, transfers: 0 };
 
-const GUESS: Mistakes = Mistakes {
-    ablate: None,
-    guess: true,
-};
+const GUESS: Mistakes = Mistakes { ablate: None, guess: true };
 
 /// Figure 8 on three nodes. Nodes 1 and 2 have each led a term, and only they have the entry of that term.
 #[test]
@@ -49,22 +38,9 @@ fn figure_8_follows_from_two_leaders_that_reached_nobody() {
     scenario.moves.extend(instants.zip(moves.concat()));
     assert_is_kept("figure-8.ftq", &scenario);
 
-    let bounds = Bounds {
-        writes: 1,
-        crashes: 1,
-        ..TWO_TERMS
-    };
-    let mistakes = Mistakes {
-        ablate: Some(Rule::CommitOwnTermOnly),
-        guess: false,
-    };
-    let steps = steps_to_a_lost_commit(
-        &scenario,
-        Instant(14_000),
-        bounds,
-        mistakes,
-        Guarantee::LeaderCompleteness,
-    );
+    let bounds = Bounds { writes: 1, crashes: 1, ..TWO_TERMS };
+    let mistakes = Mistakes { ablate: Some(Rule::CommitOwnTermOnly), guess: false };
+    let steps = steps_to_a_lost_commit(&scenario, Instant(14_000), bounds, mistakes, Guarantee::LeaderCompleteness);
     assert!(steps.iter().any(|step| step.ends_with("commits entry 1")), "{steps:#?}");
 }
 
@@ -105,38 +81,17 @@ fn with_faults(founders: u8, spares: u8, faults: &[(u64, FaultSpec)]) -> Scenari
         seconds: Some(10),
         rate: Some(0),
         faults: Some(FaultKinds::default()),
-        features: Some(Features {
-            change_members: true,
-            rejoin_as_learner: true,
-            ..Features::NONE
-        }),
+        features: Some(Features { change_members: true, rejoin_as_learner: true, ..Features::NONE }),
         ..ScenarioOptions::default()
     };
-    let settings = Settings {
-        spares,
-        compact_after: u64::MAX,
-        priorities: Vec::new(),
-        ..Settings::drawn(0, options)
-    };
-    let fault = |&(ms, what): &(u64, FaultSpec)| Fault {
-        at: Instant(ms * 1_000),
-        lasts: Duration::from_millis(3_000),
-        what,
-    };
-    Scenario {
-        settings,
-        faults: faults.iter().map(fault).collect(),
-        operations: Vec::new(),
-        moves: Vec::new(),
-    }
+    let settings = Settings { spares, compact_after: u64::MAX, priorities: Vec::new(), ..Settings::drawn(0, options) };
+    let fault =
+        |&(ms, what): &(u64, FaultSpec)| Fault { at: Instant(ms * 1_000), lasts: Duration::from_millis(3_000), what };
+    Scenario { settings, faults: faults.iter().map(fault).collect(), operations: Vec::new(), moves: Vec::new() }
 }
 
 fn change(voters: u16, removed: u16) -> FaultSpec {
-    FaultSpec::ChangeMembers {
-        voters,
-        learners: 0,
-        removed,
-    }
+    FaultSpec::ChangeMembers { voters, learners: 0, removed }
 }
 
 /// The removed Nodes 2 and 3 believe that Node 1 is the only voter. Node 5 lacks a committed entry.
@@ -145,14 +100,7 @@ fn a_wiped_node_that_guesses_believes_the_answers_of_removed_nodes() {
     let faults = [
         (1_000, change(0, 0b0_0110)),
         (4_000, change(0b1_1000, 0)),
-        (
-            7_000,
-            FaultSpec::Isolated {
-                node: NodeId(5),
-                hears: false,
-                is_heard: false,
-            },
-        ),
+        (7_000, FaultSpec::Isolated { node: NodeId(5), hears: false, is_heard: false }),
     ];
     let mut scenario = with_faults(3, 2, &faults);
     let create = Operation::Write(Write::CreateQueue { label: Label(7) });
@@ -160,13 +108,7 @@ fn a_wiped_node_that_guesses_believes_the_answers_of_removed_nodes() {
     assert_is_kept("removed-nodes.ftq", &scenario);
 
     let bounds = Bounds { wipes: 1, ..TWO_TERMS };
-    let steps = steps_to_a_lost_commit(
-        &scenario,
-        Instant(7_100_000),
-        bounds,
-        GUESS,
-        Guarantee::LeaderCompleteness,
-    );
+    let steps = steps_to_a_lost_commit(&scenario, Instant(7_100_000), bounds, GUESS, Guarantee::LeaderCompleteness);
     let wipes = |step: &String| step.starts_with("Node 1 restarts with an empty disk");
     assert!(steps.iter().any(wipes), "{steps:#?}");
 }
@@ -186,34 +128,16 @@ fn a_wiped_node_that_guesses_believes_its_half_received_log() {
     scenario.settings.compact_after = 10;
     let create = |number: u64| {
         let label = Label(number as i64);
-        (
-            Instant(3_000_000 + number * 100_000),
-            0,
-            Operation::Write(Write::CreateQueue { label }),
-        )
+        (Instant(3_000_000 + number * 100_000), 0, Operation::Write(Write::CreateQueue { label }))
     };
     scenario.operations.extend((0..15).map(create));
     assert_is_kept("half-received-log.ftq", &scenario);
 
-    let bounds = Bounds {
-        wipes: 1,
-        crashes: 1,
-        ..TWO_TERMS
-    };
+    let bounds = Bounds { wipes: 1, crashes: 1, ..TWO_TERMS };
     // A sole voter commits in the step in which it becomes leader, and the search names that first.
-    let steps = steps_to_a_lost_commit(
-        &scenario,
-        Instant(9_000_000),
-        bounds,
-        GUESS,
-        Guarantee::StateMachineSafety,
-    );
+    let steps = steps_to_a_lost_commit(&scenario, Instant(9_000_000), bounds, GUESS, Guarantee::StateMachineSafety);
     let mut later = steps.iter();
-    for what in [
-        "Node 2 restarts with an empty disk",
-        "InstallSnapshot",
-        "Node 2 crashes",
-    ] {
+    for what in ["Node 2 restarts with an empty disk", "InstallSnapshot", "Node 2 crashes"] {
         assert!(later.any(|step| step.contains(what)), "{what}: {steps:#?}");
     }
 }

@@ -9,11 +9,7 @@ use crate::{BYTES_MAX, case};
 /// Searches after two of three nodes have lost the first entry, which is committed.
 fn after_two_wipes(wiped: [u8; 2], lost_disk: EmptyDisk) -> Report {
     let start = after_first_election(case("wipe").cluster).with_lost_disk(lost_disk);
-    let bounds = Bounds {
-        terms: 1,
-        wipes: 0,
-        ..case("wipe").bounds
-    };
+    let bounds = Bounds { terms: 1, wipes: 0, ..case("wipe").bounds };
     search(&start.wiped(&wiped.map(NodeId)), &bounds, BYTES_MAX, |_| true)
 }
 
@@ -36,10 +32,7 @@ fn a_founder_can_lose_its_disk_during_the_first_election() {
     let mut cluster = case("founding").cluster;
     cluster.features.pre_vote = false;
     let start = Start::empty(cluster, Mistakes::default()).unwrap();
-    let bounds = Bounds {
-        wipes: 1,
-        ..case("founding").bounds
-    };
+    let bounds = Bounds { wipes: 1, ..case("founding").bounds };
     let start = start.with_lost_disk(EmptyDisk::UnknownUntilAllAnswer);
     let report = search(&start, &bounds, BYTES_MAX, |progress| progress.states < STATES);
     println!("{:?} {:?}", report.end, report.progress);

@@ -40,10 +40,7 @@ fn holds(goal: Goal, scenario: &Scenario) -> bool {
         Goal::TwoLeaders => leading() > 1,
         // The simulator ends a run at such a violation.
         Goal::TwoLeadersInATerm => {
-            had_two
-                || outcome
-                    .violation
-                    .is_some_and(|it| it.guarantee.name() == "Election Safety")
+            had_two || outcome.violation.is_some_and(|it| it.guarantee.name() == "Election Safety")
         }
         Goal::Leads(id) => leaders.values().any(|leader| *leader == id),
         Goal::DroppedEntries => has_dropped,
@@ -68,12 +65,7 @@ fn a_run_replays_to_its_goal_and_no_random_run_reaches_an_impossible_one() {
         (Goal::Violation, Some(Rule::VoteOnce), 1, Some(3)),
     ] {
         let start = Start::empty(case("basic").cluster, Mistakes { ablate, guess: false }).unwrap();
-        let bounds = Bounds {
-            terms,
-            commands: 0,
-            writes: 0,
-            ..case("basic").bounds
-        };
+        let bounds = Bounds { terms, commands: 0, writes: 0, ..case("basic").bounds };
         match reach(&start, &bounds, goal, BYTES_MAX, |_| true).0 {
             Reach::By { steps: found, scenario } => {
                 assert_eq!(Some(found.len()), steps, "{goal:?}: {found:#?}");
@@ -95,9 +87,6 @@ fn a_run_replays_to_its_goal_and_no_random_run_reaches_an_impossible_one() {
 fn a_search_that_stops_early_does_not_say_never() {
     let start = Start::empty(case("basic").cluster, Mistakes::default()).unwrap();
     let (bounds, goal) = (case("basic").bounds, Goal::TwoLeadersInATerm);
-    assert_eq!(
-        reach(&start, &bounds, goal, BYTES_MAX, |it| it.depth < 5).0,
-        Reach::Unknown
-    );
+    assert_eq!(reach(&start, &bounds, goal, BYTES_MAX, |it| it.depth < 5).0, Reach::Unknown);
     assert_eq!(reach(&start, &bounds, goal, 1_000_000, |_| true).0, Reach::Unknown);
 }

@@ -35,11 +35,7 @@ fn cluster() -> Cluster {
 }
 
 fn bounds(terms: u8, wipes: u8) -> Bounds {
-    Bounds {
-        terms,
-        wipes,
-        ..case("wipe").bounds
-    }
+    Bounds { terms, wipes, ..case("wipe").bounds }
 }
 
 /// Returns the end of a run, with copies from the instant `copied_at`.
@@ -56,14 +52,7 @@ fn after_two_commits(copied_after: usize, state_file: StateFile) -> Start {
         let delivery = |from, to| Move::Deliver { from, to, number };
         [delivery(one, follower), Move::Flush(follower), delivery(follower, one)]
     };
-    let moves = [
-        &proposal(1)[..],
-        &proposal(2),
-        &copy(two, 0),
-        &copy(three, 0),
-        &copy(two, 1),
-    ]
-    .concat();
+    let moves = [&proposal(1)[..], &proposal(2), &copy(two, 0), &copy(three, 0), &copy(two, 1)].concat();
     let mut run = walk(&after_first_election(cluster()), &bounds(0, 0), 0, |_| 0).scenario;
     let began = run.moves.last().unwrap().0;
     let after = |count: usize| began + Duration::from_millis(count as u64);
@@ -144,24 +133,13 @@ fn one_folder_can_be_put_back_at_any_step() {
 #[test]
 fn any_folders_can_be_put_back_after_a_random_run() {
     let first = after_first_election(cluster());
-    let before = Bounds {
-        commands: 3,
-        changes: 2,
-        messages: 3,
-        ..bounds(1, 0)
-    };
-    let after = Bounds {
-        crashes: 1,
-        ..bounds(3, 0)
-    };
+    let before = Bounds { commands: 3, changes: 2, messages: 3, ..bounds(1, 0) };
+    let after = Bounds { crashes: 1, ..bounds(3, 0) };
     let (states, mut has_gone_on) = (sweep::size(20_000, 200_000), false);
     for seed in 0..sweep::size(4, 60) {
         let mut random = ChaCha8Rng::seed_from_u64(seed);
         let run = walk(&first, &before, 150, |choices| random.random_range(0..choices)).scenario;
-        let since_first = run
-            .moves
-            .iter()
-            .skip_while(|(_, next)| !matches!(next, Move::Flush(NodeId(3))));
+        let since_first = run.moves.iter().skip_while(|(_, next)| !matches!(next, Move::Flush(NodeId(3))));
         let instants = Vec::from_iter(since_first.map(|(at, _)| *at));
         let copied_at = *instants[..instants.len() / 2].choose(&mut random).unwrap();
         let count = random.random_range(1..=3);

@@ -19,11 +19,7 @@ fn compare(start: &Start, bounds: Bounds, seed: u64) -> BTreeSet<Milestone> {
     // Each timeout makes a founder forget its answers, so walks with equal chances found no cluster. Those that prefer the first steps do.
     let is_biased = start.settings().founders_stand && seed % 2 == 1;
     let walked = walk(&start, &bounds, steps, |choices| {
-        let among = if is_biased && random.random_ratio(15, 16) {
-            choices.min(8)
-        } else {
-            choices
-        };
+        let among = if is_biased && random.random_ratio(15, 16) { choices.min(8) } else { choices };
         random.random_range(0..among)
     });
     assert_eq!(walked.violation, None, "seed {seed}");
@@ -38,26 +34,14 @@ fn compare(start: &Start, bounds: Bounds, seed: u64) -> BTreeSet<Milestone> {
 const SEEDS_MAX: u64 = 2_000;
 
 /// Bounds that no search could finish.
-const WIDE: Bounds = Bounds {
-    terms: 3,
-    commands: 3,
-    messages: 4,
-    writes: 2,
-    crashes: 1,
-    wipes: 0,
-    changes: 0,
-    transfers: 1,
-};
+const WIDE: Bounds =
+    Bounds { terms: 3, commands: 3, messages: 4, writes: 2, crashes: 1, wipes: 0, changes: 0, transfers: 1 };
 
 #[test]
 fn the_simulator_repeats_walks_through_each_case() {
     for case in CASES {
         let start = Start::empty(case.cluster, Mistakes::default()).unwrap();
-        let bounds = Bounds {
-            messages: 3,
-            commands: 2,
-            ..case.bounds
-        };
+        let bounds = Bounds { messages: 3, commands: 2, ..case.bounds };
         let mut unseen = BTreeSet::from_iter(case.shows.iter().copied());
         for seed in 0..sweep::size(4, SEEDS_MAX) {
             let seen = compare(&start, bounds, seed);
@@ -74,33 +58,17 @@ fn the_simulator_repeats_walks_through_each_case() {
 
 #[test]
 fn the_simulator_repeats_walks_with_all_extensions() {
-    let cluster = Cluster {
-        spares: 1,
-        features: Features::default(),
-        ..case("snapshot").cluster
-    };
+    let cluster = Cluster { spares: 1, features: Features::default(), ..case("snapshot").cluster };
     let start = Start::empty(cluster, Mistakes::default()).unwrap();
     for seed in 0..100 {
         let wipes = (seed % 2) as u8;
-        compare(
-            &start,
-            Bounds {
-                wipes,
-                changes: 2,
-                ..WIDE
-            },
-            seed,
-        );
+        compare(&start, Bounds { wipes, changes: 2, ..WIDE }, seed);
     }
 }
 
 #[test]
 fn the_simulator_repeats_walks_from_the_middle_of_runs_with_faults() {
-    let options = ScenarioOptions {
-        seconds: Some(4),
-        rate: Some(5),
-        ..ScenarioOptions::default()
-    };
+    let options = ScenarioOptions { seconds: Some(4), rate: Some(5), ..ScenarioOptions::default() };
     let mut compared = 0;
     for seed in 0..sweep::size(6, 60) {
         let at = Instant(1_000_000 + seed * 50_000);

@@ -27,22 +27,14 @@ pub(crate) fn after_first_election(cluster: Cluster) -> Start {
     ];
     let empty = Start::empty(cluster, Mistakes::default()).unwrap();
     let mut scenario = walk(&empty, &case("wipe").bounds, 0, |_| 0).scenario;
-    scenario
-        .moves
-        .extend((1..).map(|number| Instant(number * 1_000)).zip(moves));
+    scenario.moves.extend((1..).map(|number| Instant(number * 1_000)).zip(moves));
     Start::saved(scenario, Instant(12_000), Mistakes::default()).unwrap()
 }
 
 /// Searches one further term, in which Node 3 can be replaced.
 fn search_with(has_identity: bool, steps: u32) -> Report {
-    let bounds = Bounds {
-        terms: 1,
-        ..case("wipe").bounds
-    };
-    let start = after_first_election(case("wipe").cluster).with_old_disk(OldDisk {
-        node: NodeId(3),
-        has_identity,
-    });
+    let bounds = Bounds { terms: 1, ..case("wipe").bounds };
+    let start = after_first_election(case("wipe").cluster).with_old_disk(OldDisk { node: NodeId(3), has_identity });
     search(&start, &bounds, BYTES_MAX, |progress| progress.depth < steps)
 }
 
@@ -54,12 +46,7 @@ fn a_replaced_disk_loses_a_commit_only_without_an_identity() {
     let End::Violated(found) = search_with(false, STEPS).end else {
         panic!("no violation");
     };
-    assert_eq!(
-        found.violation.guarantee,
-        Guarantee::LeaderCompleteness,
-        "{:#?}",
-        found.steps
-    );
+    assert_eq!(found.violation.guarantee, Guarantee::LeaderCompleteness, "{:#?}", found.steps);
     assert_eq!(search_with(true, STEPS).end, End::Stopped);
 }
 

@@ -7,16 +7,11 @@ use sim::check::Guarantee;
 use crate::{BYTES_MAX, case, confirmed, searched};
 
 fn start(name: &str) -> Start {
-    Start::empty(case(name).cluster, Mistakes::default())
-        .unwrap()
-        .with_direct_checks()
+    Start::empty(case(name).cluster, Mistakes::default()).unwrap().with_direct_checks()
 }
 
 fn one_term(name: &str) -> Bounds {
-    Bounds {
-        terms: 1,
-        ..case(name).bounds
-    }
+    Bounds { terms: 1, ..case(name).bounds }
 }
 
 /// The whole cases take minutes.
@@ -35,14 +30,7 @@ fn a_small_form_of_each_case_is_complete_and_gets_to_its_subject() {
     ];
     assert!(CASES.iter().map(|case| case.name).eq(forms.map(|(name, ..)| name)));
     for (name, terms, commands, seen) in sweep::sample(6, forms) {
-        let report = searched(
-            &start(name),
-            Bounds {
-                terms,
-                commands,
-                ..case(name).bounds
-            },
-        );
+        let report = searched(&start(name), Bounds { terms, commands, ..case(name).bounds });
         assert_eq!(report.end, End::Complete, "{name}");
         assert_eq!(Vec::from_iter(report.milestones.into_keys()), seen, "{name}");
     }
@@ -51,15 +39,8 @@ fn a_small_form_of_each_case_is_complete_and_gets_to_its_subject() {
 /// This also shows that the core treats all ids alike. Otherwise the search would miss states.
 #[test]
 fn the_states_of_a_symmetric_search_stand_for_all_states() {
-    let two_messages = Bounds {
-        messages: 2,
-        commands: 0,
-        ..one_term("basic")
-    };
-    let without_command = |name| Bounds {
-        commands: 0,
-        ..one_term(name)
-    };
+    let two_messages = Bounds { messages: 2, commands: 0, ..one_term("basic") };
+    let without_command = |name| Bounds { commands: 0, ..one_term(name) };
     for (name, bounds) in sweep::sample(
         6,
         [
@@ -75,20 +56,14 @@ fn the_states_of_a_symmetric_search_stand_for_all_states() {
         let all = searched(&start(name).without_symmetry(), bounds);
         assert_eq!((&some.end, &all.end), (&End::Complete, &End::Complete));
         assert_eq!(some.progress.represented, all.progress.states, "{name}");
-        assert_eq!(
-            (some.progress.depth, some.milestones),
-            (all.progress.depth, all.milestones)
-        );
+        assert_eq!((some.progress.depth, some.milestones), (all.progress.depth, all.milestones));
         assert!(some.progress.states * 5 < all.progress.states, "{name}");
     }
 }
 
 #[test]
 fn the_result_is_the_same_on_any_number_of_threads() {
-    let mistakes = Mistakes {
-        ablate: Some(Rule::CompareLogsBeforeVoting),
-        ..Mistakes::default()
-    };
+    let mistakes = Mistakes { ablate: Some(Rule::CompareLogsBeforeVoting), ..Mistakes::default() };
     let start = Start::empty(case("basic").cluster, mistakes).unwrap();
     let result_with = |threads| {
         let pool = rayon::ThreadPoolBuilder::new().num_threads(threads).build().unwrap();
@@ -121,10 +96,7 @@ fn without_a_rule_the_shortest_violation_is_found_and_the_simulator_agrees() {
         (Rule::CommitByBothMajorities, "members", CommittedIsDurable, 13),
         (Rule::CatchUpAfterWipe, "wipe", ElectionSafety, 7),
     ] {
-        let mistakes = Mistakes {
-            ablate: Some(rule),
-            ..Mistakes::default()
-        };
+        let mistakes = Mistakes { ablate: Some(rule), ..Mistakes::default() };
         let start = Start::empty(case(name).cluster, mistakes).unwrap();
         let (found, violation) = confirmed(searched(&start, case(name).bounds));
         assert_eq!(
@@ -146,14 +118,7 @@ fn a_search_stops_at_its_limits() {
     assert!(full.progress.bytes < bytes_max * 11 / 10, "{full:?}");
 
     // A state of this cluster can have tens of thousands of steps.
-    let wide = Start::empty(
-        Cluster {
-            nodes: 9,
-            ..case("basic").cluster
-        },
-        Mistakes::default(),
-    )
-    .unwrap();
+    let wide = Start::empty(Cluster { nodes: 9, ..case("basic").cluster }, Mistakes::default()).unwrap();
     let full = search(&wide, &Bounds { messages: 6, ..bounds }, bytes_max, |_| true);
     assert_eq!(full.end, End::OutOfMemory);
     assert!(full.progress.bytes < bytes_max * 13 / 10, "{full:?}");

@@ -16,11 +16,7 @@ fn rows() -> impl Iterator<Item = [&'static str; 3]> {
 /// Returns the search that `ftq explore` makes of these arguments.
 fn search_of(arguments: &str, ablate: Option<Rule>) -> (Start, Bounds) {
     let words: Vec<&str> = arguments.split(' ').collect();
-    let Case {
-        mut cluster,
-        mut bounds,
-        ..
-    } = case(words[0]);
+    let Case { mut cluster, mut bounds, .. } = case(words[0]);
     let (mut file, mut seconds) = (None, 0.0_f64);
     for flag in words[1..].chunks(2) {
         let number = || flag[1].parse::<u8>().unwrap();
@@ -53,22 +49,13 @@ fn each_listed_search_notices_its_missing_rule_and_the_simulator_agrees() {
         let rule = Rule::ALL.iter().find(|rule| rule.name() == name).unwrap();
         let (start, bounds) = search_of(arguments, Some(*rule));
         let (found, _) = confirmed(searched(&start, bounds));
-        assert_eq!(
-            found.violation.guarantee.name(),
-            guarantee,
-            "{name}: {:#?}",
-            found.steps
-        );
+        assert_eq!(found.violation.guarantee.name(), guarantee, "{name}: {:#?}", found.steps);
     }
 }
 
 #[test]
 fn each_case_is_listed() {
     for case in CASES {
-        assert!(
-            rows().any(|[_, arguments, _]| arguments.starts_with(case.name)),
-            "{}",
-            case.name
-        );
+        assert!(rows().any(|[_, arguments, _]| arguments.starts_with(case.name)), "{}", case.name);
     }
 }

@@ -59,10 +59,7 @@ impl Accounts {
             accounts.by_label.insert(queue.label, queue.qid);
             accounts.created.insert(queue.label, (LogIndex::ZERO, queue.qid));
             accounts.item_count += items.len();
-            accounts.queues.push(Queue {
-                items,
-                states: vec![state],
-            });
+            accounts.queues.push(Queue { items, states: vec![state] });
         }
         accounts.sessions = Sessions::found(machine);
         accounts.is_queue_limit_raised = machine.is_queue_limit_raised();
@@ -78,18 +75,13 @@ impl Accounts {
             Command::OpenKeyedSession { nonce, key, elapsed_ms } => {
                 self.sessions.open_keyed(index, nonce, key, elapsed_ms)
             }
-            Command::Write {
-                session,
-                sequence,
-                write,
-            } => {
+            Command::Write { session, sequence, write } => {
                 if !self.sessions.admits(index, session, sequence) {
                     return;
                 }
                 let answer = self.write(index, &write);
                 self.sessions.applied(session, sequence, answer.is_ok());
-                self.answers
-                    .insert((session, sequence), Applied { index, write, answer });
+                self.answers.insert((session, sequence), Applied { index, write, answer });
             }
         }
     }
@@ -116,18 +108,11 @@ impl Accounts {
         if let Some(qid) = self.by_label.get(&label) {
             return Err(QueueError::LabelTaken { qid: *qid });
         }
-        let queues_max = if self.is_queue_limit_raised {
-            QUEUES_MAX
-        } else {
-            FIRST_QUEUES_MAX
-        };
+        let queues_max = if self.is_queue_limit_raised { QUEUES_MAX } else { FIRST_QUEUES_MAX };
         if self.queues.len() == queues_max {
             return Err(QueueError::Full);
         }
-        self.queues.push(Queue {
-            states: vec![(index, Visible::of(&VecDeque::new()))],
-            ..Queue::default()
-        });
+        self.queues.push(Queue { states: vec![(index, Visible::of(&VecDeque::new()))], ..Queue::default() });
         let qid = QueueId(self.queues.len() as u64);
         self.by_label.insert(label, qid);
         self.created.insert(label, (index, qid));
@@ -144,12 +129,7 @@ impl Accounts {
             let known = queue.states.partition_point(|(at, ..)| *at <= index);
             queue.states.get(..known).unwrap_or_default().to_vec()
         };
-        let known: Vec<_> = self
-            .queues
-            .iter()
-            .map(states_then)
-            .filter(|states| !states.is_empty())
-            .collect();
+        let known: Vec<_> = self.queues.iter().map(states_then).filter(|states| !states.is_empty()).collect();
         if known.len() != then.queues.len() {
             return Err((
                 CheckId::here(),
@@ -182,9 +162,7 @@ impl Accounts {
 
     /// Returns the states of a queue after each change, as far as they are remembered; none if the queue never existed.
     pub(super) fn states(&self, qid: QueueId) -> &[(LogIndex, Visible)] {
-        let queue = (qid.0 as usize)
-            .checked_sub(1)
-            .and_then(|position| self.queues.get(position));
+        let queue = (qid.0 as usize).checked_sub(1).and_then(|position| self.queues.get(position));
         queue.map_or(&[], |queue| &queue.states)
     }
 
@@ -250,10 +228,7 @@ impl Items {
             Removed::Item(item) => {
                 let known = self.pushed.remove(&(qid, item)).is_some();
                 if !known && !self.early.insert((qid, item)) {
-                    return Err((
-                        CheckId::here(),
-                        format!("item {item} was popped from queue {qid} twice"),
-                    ));
+                    return Err((CheckId::here(), format!("item {item} was popped from queue {qid} twice")));
                 }
             }
             Removed::Unnamed(count) => {
@@ -279,10 +254,7 @@ impl Items {
         for (&(qid, item), _) in self.pushed.iter().filter(|(_, certain)| **certain) {
             let unknown = self.unknown_pops.entry(qid).or_default();
             if *unknown == 0 {
-                return Err((
-                    CheckId::here(),
-                    format!("item {item} was pushed to queue {qid} and never popped"),
-                ));
+                return Err((CheckId::here(), format!("item {item} was pushed to queue {qid} and never popped")));
             }
             *unknown -= 1;
         }

@@ -72,10 +72,7 @@ impl Call {
 impl History {
     /// Creates a history that collects client events until [`History::take_events`].
     pub fn watched() -> History {
-        History {
-            reported: Some(Vec::new()),
-            ..History::default()
-        }
+        History { reported: Some(Vec::new()), ..History::default() }
     }
 
     /// Returns the client events since the last call, if they are collected.
@@ -129,11 +126,7 @@ impl History {
     /// Adds a call.
     pub fn invoke(&mut self, client: u16, operation: Operation, at: Instant) -> CallId {
         let call = CallNumber(self.next as u64);
-        self.report(at, || RunEventKind::Invoked {
-            client,
-            call,
-            operation: operation.clone(),
-        });
+        self.report(at, || RunEventKind::Invoked { client, call, operation: operation.clone() });
         self.take_over(call, client, operation, at)
     }
 

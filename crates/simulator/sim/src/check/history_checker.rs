@@ -112,10 +112,7 @@ impl Default for HistoryChecker {
 impl HistoryChecker {
     /// Creates a checker that collects client events until they are taken.
     pub fn watched() -> HistoryChecker {
-        HistoryChecker {
-            history: History::watched(),
-            ..HistoryChecker::default()
-        }
+        HistoryChecker { history: History::watched(), ..HistoryChecker::default() }
     }
 
     /// Starts from the queues and sessions of a node that has applied all commands up to `index`.
@@ -123,10 +120,7 @@ impl HistoryChecker {
         self.accounts = Accounts::found(queues);
         (self.applied, self.began) = (index, index);
         self.explained = Explained::after(index);
-        let mut past = Past {
-            labels: self.accounts.labels().collect(),
-            ..Past::default()
-        };
+        let mut past = Past { labels: self.accounts.labels().collect(), ..Past::default() };
         for (queue, qid) in self.accounts.items().zip((1..).map(QueueId)) {
             past.queues = qid.0;
             // One after the other, and long before all other calls.
@@ -161,9 +155,7 @@ impl HistoryChecker {
             Some(applied) => applied <= index && returned.at <= at,
             None => returned.at <= surely,
         });
-        self.accounts
-            .back_to(index, queues)
-            .map_err(|flaw| violated(Guarantee::AppliedOnce, at, flaw))?;
+        self.accounts.back_to(index, queues).map_err(|flaw| violated(Guarantee::AppliedOnce, at, flaw))?;
         (self.applied, self.keeps_all, self.decided) = (index, false, None);
         self.explained.back_to(self.history.calls(), &self.accounts, at, index);
         self.judged = Judged {
@@ -211,10 +203,7 @@ impl HistoryChecker {
 
     /// Reports whether a committed write has changed the queues.
     pub(super) fn has_succeeded(&self, key: (SessionId, Sequence)) -> bool {
-        self.accounts
-            .answers
-            .get(&key)
-            .is_some_and(|applied| applied.answer.is_ok())
+        self.accounts.answers.get(&key).is_some_and(|applied| applied.answer.is_ok())
     }
 
     /// Judges and releases the calls if there are many. The calls and the log must be complete up to `covered`.
@@ -226,8 +215,7 @@ impl HistoryChecker {
             return Ok(());
         }
         self.judge(at, covered)?;
-        self.release_explained()
-            .map_err(|flaw| violated(Guarantee::ItemsAccounted, at, flaw))
+        self.release_explained().map_err(|flaw| violated(Guarantee::ItemsAccounted, at, flaw))
     }
 
     /// Releases the explained calls.
@@ -263,14 +251,9 @@ impl HistoryChecker {
             }
             is_needed
         });
-        let ends = over
-            .iter()
-            .map(|call| call.returned.map_or(call.at, |returned| returned.at));
+        let ends = over.iter().map(|call| call.returned.map_or(call.at, |returned| returned.at));
         let indexes = unclaimed.iter().map(|applied| applied.index);
-        self.released = (
-            ends.fold(self.released.0, Instant::max),
-            indexes.fold(self.released.1, LogIndex::max),
-        );
+        self.released = (ends.fold(self.released.0, Instant::max), indexes.fold(self.released.1, LogIndex::max));
         self.past.add_unclaimed(unclaimed);
         self.explained.release(&over, &self.accounts);
         self.decided = None;
@@ -309,11 +292,7 @@ impl HistoryChecker {
         }
         self.explained.advance(self.history.calls_mut(), &self.accounts);
         let upto = self.explained.upto.max(self.judged.upto);
-        self.judged = Judged {
-            calls: self.settled + self.explained.calls as u64,
-            upto,
-            unjudged: None,
-        };
+        self.judged = Judged { calls: self.settled + self.explained.calls as u64, upto, unjudged: None };
         match self.explained.stuck {
             Some((_, when)) if when <= covered => self.decide(covered, at)?,
             _ => {}
@@ -334,10 +313,7 @@ impl HistoryChecker {
             .calls()
             .iter()
             .filter(known)
-            .map(|call| Call {
-                returned: call.returned.filter(|returned| returned.at <= covered),
-                ..call.clone()
-            })
+            .map(|call| Call { returned: call.returned.filter(|returned| returned.at <= covered), ..call.clone() })
             .collect();
         let returns = || calls.iter().filter_map(|call| call.returned);
         let returned = returns().count();
@@ -374,12 +350,7 @@ impl HistoryChecker {
         let claimed: ByWrite<()> = calls.iter().filter_map(|call| call.key).collect();
         let mut whole = !self.past.has_gaps;
         for (key, applied) in self.accounts.answers.iter() {
-            let op = |kind: Kind| Op {
-                from: ALWAYS,
-                to: NEVER,
-                kind,
-                call: None,
-            };
+            let op = |kind: Kind| Op { from: ALWAYS, to: NEVER, kind, call: None };
             if claimed.contains(&key) || applied.answer.is_err() {
                 continue;
             }
@@ -420,24 +391,14 @@ impl Past {
         if self.early.remove(&(qid, item)).is_some() {
             return;
         }
-        let op = Op {
-            from,
-            to,
-            kind: Kind::Push(item),
-            call: None,
-        };
+        let op = Op { from, to, kind: Kind::Push(item), call: None };
         // Equal items cannot be told apart.
         self.has_gaps |= self.pushes.insert((qid, item), op).is_some();
     }
 
     fn pop(&mut self, qid: QueueId, item: i64, from: i64, to: i64) {
         if self.pushes.remove(&(qid, item)).is_none() {
-            let op = Op {
-                from,
-                to,
-                kind: Kind::Pop(Some(item)),
-                call: None,
-            };
+            let op = Op { from, to, kind: Kind::Pop(Some(item)), call: None };
             self.has_gaps |= self.early.insert((qid, item), op).is_some();
         }
     }
@@ -453,9 +414,7 @@ impl Past {
                     self.push(qid, *item, call.invoked as i64, returned(call));
                 }
             }
-            self.since = self
-                .since
-                .max(call.returned.map_or(call.invoked, |returned| returned.order));
+            self.since = self.since.max(call.returned.map_or(call.invoked, |returned| returned.order));
         }
         for call in over {
             let (Operation::Write(write), Some(qid)) = (&call.operation, call.operation.qid()) else {
@@ -467,12 +426,7 @@ impl Past {
                 Ok(kind) if !kind.is_fifo() => self.unknown.extend([qid]),
                 Ok(Kind::Pop(Some(item))) => self.pop(qid, item, from, returned(call)),
                 Ok(Kind::Pop(None)) if self.pops.len() < GIVEN_UP_MAX => {
-                    let op = Op {
-                        from,
-                        to: NEVER,
-                        kind: Kind::Pop(None),
-                        call: None,
-                    };
+                    let op = Op { from, to: NEVER, kind: Kind::Pop(None), call: None };
                     self.pops.push((qid, op));
                 }
                 Ok(Kind::Pop(None)) => self.has_gaps = true,
@@ -506,10 +460,7 @@ impl Past {
 pub(crate) const CLOCKS_DIFFER: Duration = Duration::from_millis(500);
 
 fn violated(guarantee: Guarantee, at: Instant, (check, detail): Flaw) -> Violation {
-    Violation {
-        check,
-        ..Violation::new(guarantee, at, None, detail)
-    }
+    Violation { check, ..Violation::new(guarantee, at, None, detail) }
 }
 
 #[cfg(test)]

@@ -60,11 +60,7 @@ fn window(calls: &[Call], mut positions: Vec<usize>) -> Window {
     positions.dedup();
     // The last calls are those that show the contradiction.
     let more = positions.len().saturating_sub(SHOWN_MAX);
-    let shown: Vec<&Call> = positions
-        .iter()
-        .skip(more)
-        .filter_map(|position| calls.get(*position))
-        .collect();
+    let shown: Vec<&Call> = positions.iter().skip(more).filter_map(|position| calls.get(*position)).collect();
     let returns = shown.iter().filter_map(|call| Some(call.returned?.at));
     Window {
         from: shown.first().map_or(Instant(0), |call| call.at),
@@ -89,11 +85,7 @@ impl fmt::Display for Call {
 
 impl fmt::Display for Window {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "no order of these calls explains their answers: {}",
-            self.calls.join("; ")
-        )?;
+        write!(f, "no order of these calls explains their answers: {}", self.calls.join("; "))?;
         if self.more > 0 {
             write!(f, "; and {} earlier calls", self.more)?;
         }

@@ -36,10 +36,7 @@ pub(super) struct Explained {
 impl Explained {
     /// Starts with a history before which the log was applied up to `done`.
     pub(super) fn after(done: LogIndex) -> Explained {
-        Explained {
-            done,
-            ..Explained::default()
-        }
+        Explained { done, ..Explained::default() }
     }
 
     /// Explains as many more calls as possible, in the order of their invocations and returns. `calls` must be ordered
@@ -53,8 +50,7 @@ impl Explained {
         // The order of each return, and the position of its call.
         let mut returns: Vec<(u64, usize)> = Vec::new();
         // A call that is missing was never sent.
-        self.open
-            .retain(|id| calls.binary_search_by_key(id, |call| call.id).is_ok());
+        self.open.retain(|id| calls.binary_search_by_key(id, |call| call.id).is_ok());
         for id in &self.open {
             let Ok(position) = calls.binary_search_by_key(id, |call| call.id) else {
                 continue;
@@ -126,8 +122,7 @@ impl Explained {
     pub(super) fn release(&mut self, over: &[Call], accounts: &Accounts) {
         let returned = over.iter().filter(|call| call.returned.is_some()).count();
         self.calls = self.calls.saturating_sub(returned);
-        self.open
-            .retain(|id| over.binary_search_by_key(id, |call| call.id).is_err());
+        self.open.retain(|id| over.binary_search_by_key(id, |call| call.id).is_err());
         self.claimed.retain(|key, ()| accounts.answers.contains(key));
     }
 

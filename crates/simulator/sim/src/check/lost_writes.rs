@@ -75,11 +75,7 @@ impl LostWrites {
         command: Command,
         history_checker: &HistoryChecker,
     ) {
-        if let Command::Write {
-            session,
-            sequence,
-            write,
-        } = command
+        if let Command::Write { session, sequence, write } = command
             && index <= self.found_upto
             && history_checker.has_succeeded((session, sequence))
         {
@@ -98,10 +94,7 @@ impl LostWrites {
     /// Returns the writes that were answered up to an instant, for a run that continues from there.
     pub(crate) fn until(&self, at: Instant) -> LostWrites {
         let all = self.lost.iter().chain(&self.answered);
-        LostWrites {
-            answered: all.filter(|write| write.at <= at).cloned().collect(),
-            ..LostWrites::default()
-        }
+        LostWrites { answered: all.filter(|write| write.at <= at).cloned().collect(), ..LostWrites::default() }
     }
 
     /// Decides which of the writes that were answered up to `covered` are lost: a leader lacks them, and so does a
@@ -109,12 +102,8 @@ impl LostWrites {
     pub(crate) fn search(&mut self, running: &[&Node], covered: Instant) {
         for leader in running.iter().filter(|node| knows_its_commits(node)) {
             let leads = (Some(leader.view().id), leader.view().term);
-            let following = running
-                .iter()
-                .filter(|node| (node.view().leader, node.view().term) == leads);
-            let following: BTreeMap<_, _> = following
-                .map(|node| (node.view().id, AppliedWrites::of(node)))
-                .collect();
+            let following = running.iter().filter(|node| (node.view().leader, node.view().term) == leads);
+            let following: BTreeMap<_, _> = following.map(|node| (node.view().id, AppliedWrites::of(node))).collect();
             let configuration = leader.view().configuration;
             if !configuration.is_majority(|id| following.contains_key(&id)) {
                 continue;
@@ -138,18 +127,12 @@ impl LostWrites {
 
     /// Returns the lost write that tells a person most: the first push, else the first write.
     fn most_telling(&self) -> Option<&AnsweredWrite> {
-        self.lost
-            .iter()
-            .min_by_key(|lost| (lost.write.pushes().is_none(), lost.answer.is_none(), lost.at))
+        self.lost.iter().min_by_key(|lost| (lost.write.pushes().is_none(), lost.answer.is_none(), lost.at))
     }
 
     /// Returns the write that [`LostWrites::describe`] names.
     pub(crate) fn named(&self) -> Option<LostWrite> {
-        self.most_telling().map(|lost| LostWrite {
-            answered: lost.at,
-            key: lost.key,
-            write: lost.write.clone(),
-        })
+        self.most_telling().map(|lost| LostWrite { answered: lost.at, key: lost.key, write: lost.write.clone() })
     }
 
     /// Returns a sentence about the lost write that tells a person most.
@@ -157,9 +140,7 @@ impl LostWrites {
         let lost = self.most_telling()?;
         let has_added = lost.write.pushes().is_some() || lost.write.qid().is_none();
         let fate = if has_added { "gone" } else { "undone" };
-        let promise = lost
-            .answer
-            .map_or("committed".to_owned(), |answer| format!("answered {answer}"));
+        let promise = lost.answer.map_or("committed".to_owned(), |answer| format!("answered {answer}"));
         Some(format!("{} was {promise} and is {fate}", lost.write.short()))
     }
 }
@@ -184,18 +165,13 @@ impl AppliedWrites {
     fn of(node: &Node) -> AppliedWrites {
         let queues = node.queues();
         AppliedWrites {
-            last: queues
-                .sessions()
-                .map(|session| (session.id, session.last_write))
-                .collect(),
+            last: queues.sessions().map(|session| (session.id, session.last_write)).collect(),
             is_complete: queues.session_count() < SESSIONS_MAX && node.config_for(0, 0).raft.rules.sessions_in_snapshot,
         }
     }
 
     fn lacks(&self, write: &AnsweredWrite) -> bool {
         let (session, sequence) = write.key;
-        self.last
-            .get(&session)
-            .map_or(self.is_complete, |last| *last < Some(sequence))
+        self.last.get(&session).map_or(self.is_complete, |last| *last < Some(sequence))
     }
 }

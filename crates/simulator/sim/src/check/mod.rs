@@ -92,33 +92,17 @@ impl Violation {
     /// Creates the violation that the calling check has found.
     #[track_caller]
     pub fn new(guarantee: Guarantee, at: Instant, node: Option<NodeId>, detail: String) -> Violation {
-        Violation {
-            guarantee,
-            at,
-            since: None,
-            node,
-            check: CheckId::here(),
-            is_minority_commit: false,
-            detail,
-        }
+        Violation { guarantee, at, since: None, node, check: CheckId::here(), is_minority_commit: false, detail }
     }
 
     /// Returns what identifies this violation in a reduced run.
     pub fn identity(&self) -> Identity {
-        Identity {
-            guarantee: self.guarantee,
-            node: self.node,
-            check: self.check,
-        }
+        Identity { guarantee: self.guarantee, node: self.node, check: self.check }
     }
 
     /// Returns the parts that the page and the commands show.
     pub fn reported(&self) -> ReportedViolation {
-        ReportedViolation {
-            guarantee: self.guarantee,
-            at: self.at,
-            detail: self.detail.clone(),
-        }
+        ReportedViolation { guarantee: self.guarantee, at: self.at, detail: self.detail.clone() }
     }
 }
 
@@ -137,13 +121,7 @@ mod tests {
     #[test]
     fn the_same_violation_at_another_time_is_the_same_and_another_way_is_not() {
         let restarts = |node: u8, at: u64, detail: &str| {
-            Violation::new(
-                Guarantee::RecoveredWhole,
-                Instant(at),
-                Some(NodeId(node)),
-                detail.to_owned(),
-            )
-            .identity()
+            Violation::new(Guarantee::RecoveredWhole, Instant(at), Some(NodeId(node)), detail.to_owned()).identity()
         };
         let one = restarts(3, 7, "Node 3 restarted in term 1 with entries up to 30");
         assert_eq!(one, restarts(3, 99, "Node 3 restarted in term 12 with entries up to 0"));

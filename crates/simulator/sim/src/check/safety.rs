@@ -302,11 +302,7 @@ impl Checker {
             );
         }
         if view.term == slot.term && slot.vote.is_some() && view.voted_for != slot.vote {
-            return self.violated(
-                Guarantee::OneVoteATerm,
-                Some(id),
-                format!("{id} changed its vote in {}", view.term),
-            );
+            return self.violated(Guarantee::OneVoteATerm, Some(id), format!("{id} changed its vote in {}", view.term));
         }
         if view.commit_index > view.last_index() || view.last_applied > view.commit_index {
             return self.violated(
@@ -397,10 +393,7 @@ impl Checker {
         // Lost data explains nothing once all others are in later terms and the member has the committed entries again.
         let (slots, committed) = (&self.slots, &self.committed);
         self.storage_loss.retain(first, |id, term, log| {
-            let mut others = slots
-                .iter()
-                .zip(1..)
-                .filter(|(slot, other)| NodeId(*other) != id && !slot.lost);
+            let mut others = slots.iter().zip(1..).filter(|(slot, other)| NodeId(*other) != id && !slot.lost);
             let is_committed = |index: &usize| committed.get(*index).map(|known| &known.link) == log.get(*index);
             let last = (log.first()..log.end().min(committed.end())).rev().find(is_committed);
             let lacks = last

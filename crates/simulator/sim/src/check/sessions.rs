@@ -68,8 +68,7 @@ impl Sessions {
     pub(super) fn applied(&mut self, id: SessionId, sequence: Sequence, is_done: bool) {
         if let Some(session) = self.by_nonce.get_mut(&id.nonce) {
             (session.last_write, session.is_done) = (Some(sequence), is_done);
-            self.done
-                .extend(session.key.filter(|_| is_done).map(|key| (key.key, id.nonce)));
+            self.done.extend(session.key.filter(|_| is_done).map(|key| (key.key, id.nonce)));
         }
     }
 
@@ -78,13 +77,7 @@ impl Sessions {
         let (id, last_used) = (SessionId { index: index.0, nonce }, index.0);
         match self.by_nonce.get(&nonce) {
             Some(known) => SessionView { last_used, ..*known },
-            None => SessionView {
-                id,
-                last_used,
-                last_write: None,
-                is_done: false,
-                key: None,
-            },
+            None => SessionView { id, last_used, last_write: None, is_done: false, key: None },
         }
     }
 
@@ -95,8 +88,7 @@ impl Sessions {
             Some(key) => self.keyed.insert((key.opened_ms, id)),
             None => self.plain.insert((session.last_used, id)),
         };
-        self.done
-            .extend(session.key.filter(|_| session.is_done).map(|key| (key.key, id.nonce)));
+        self.done.extend(session.key.filter(|_| session.is_done).map(|key| (key.key, id.nonce)));
         self.by_nonce.insert(id.nonce, session);
     }
 
@@ -134,35 +126,19 @@ mod tests {
                 sessions.open_keyed(LogIndex(index), nonce, key, elapsed_ms);
                 Command::OpenKeyedSession { nonce, key, elapsed_ms }
             };
-            let Output::SessionOpened(session) = machine.apply(index, &open) else {
-                panic!("{open}")
-            };
+            let Output::SessionOpened(session) = machine.apply(index, &open) else { panic!("{open}") };
             let write = match rng.random_range(0..3) {
                 0 => Write::CreateQueue { label: Label(1) },
-                _ => Write::Push {
-                    qid: QueueId(1),
-                    item: 1,
-                },
+                _ => Write::Push { qid: QueueId(1), item: 1 },
             };
             let sequence = Sequence(rng.random_range(1..3));
-            let output = machine.apply(
-                index + 1,
-                &Command::Write {
-                    session,
-                    sequence,
-                    write,
-                },
-            );
+            let output = machine.apply(index + 1, &Command::Write { session, sequence, write });
             reused += u32::from(output == Output::KeyReused);
             if sessions.admits(LogIndex(index + 1), session, sequence) {
                 sessions.applied(session, sequence, matches!(output, Output::Answered(Ok(_))));
             }
         }
-        assert!(
-            reused > 100 && machine.key_count() > SESSIONS_MAX,
-            "{reused}, {}",
-            machine.key_count()
-        );
+        assert!(reused > 100 && machine.key_count() > SESSIONS_MAX, "{reused}, {}", machine.key_count());
         assert!(sessions.by_nonce == Sessions::found(&machine).by_nonce);
     }
 }

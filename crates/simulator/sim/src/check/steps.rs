@@ -37,11 +37,7 @@ pub struct WrongStep {
 impl fmt::Display for WrongStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (title, source) = (trace::rules::title(self.rule), self.rule.source());
-        write!(
-            f,
-            "The step at {} breaks the rule “{title}” ({source}): {}.",
-            self.at, self.detail
-        )
+        write!(f, "The step at {} breaks the rule “{title}” ({source}): {}.", self.at, self.detail)
     }
 }
 
@@ -221,12 +217,8 @@ impl StepChecker {
             self.watch(checker, after);
             return Ok(());
         };
-        let step = Step {
-            checker,
-            before: std::mem::replace(&mut watched.before, Before::of(checker, after)),
-            after,
-            events,
-        };
+        let step =
+            Step { checker, before: std::mem::replace(&mut watched.before, Before::of(checker, after)), after, events };
         let (mut received, mut last_received) = (0, None);
         for (position, (at, reported)) in events.iter().enumerate() {
             let checked = match reported {

@@ -52,10 +52,7 @@ struct Lost<T> {
 
 impl<T> Default for StorageLoss<T> {
     fn default() -> StorageLoss<T> {
-        StorageLoss {
-            lost: BTreeMap::new(),
-            excuse: None,
-        }
+        StorageLoss { lost: BTreeMap::new(), excuse: None }
     }
 }
 

@@ -29,30 +29,17 @@ pub(crate) struct Voters {
 
 impl Voters {
     pub(crate) fn founders(founders: &[NodeId]) -> Voters {
-        Voters {
-            members: founders.to_vec(),
-            groups: vec![founders.to_vec()],
-            planned: founders.to_vec(),
-        }
+        Voters { members: founders.to_vec(), groups: vec![founders.to_vec()], planned: founders.to_vec() }
     }
 
     pub(crate) fn of(configuration: &Configuration) -> Voters {
         let such = |is: fn(&&Member) -> bool| -> Vec<NodeId> {
-            configuration
-                .members
-                .iter()
-                .filter(is)
-                .map(|member| member.id)
-                .collect()
+            configuration.members.iter().filter(is).map(|member| member.id).collect()
         };
         let mut groups = vec![such(|member| member.is_voter)];
         let planned = such(|member| member.goal == Standing::Voter);
         groups.extend(configuration.is_joint.then(|| planned.clone()));
-        Voters {
-            members: such(|_| true),
-            planned,
-            groups,
-        }
+        Voters { members: such(|_| true), planned, groups }
     }
 
     /// Reports whether a node counts in any group.

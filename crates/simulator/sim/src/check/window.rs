@@ -27,12 +27,7 @@ impl<T> Default for Window<T> {
 impl<T> Window<T> {
     /// Creates an empty list whose first value will have this index.
     pub(crate) fn starting_at(first: usize) -> Window<T> {
-        Window {
-            first,
-            blocks: VecDeque::new(),
-            recent_from: first,
-            recent: Vec::new(),
-        }
+        Window { first, blocks: VecDeque::new(), recent_from: first, recent: Vec::new() }
     }
 
     /// Returns the index of the first value, or of the next one in an empty list.
@@ -145,8 +140,7 @@ impl<T: Copy> Window<T> {
     #[cold]
     fn reopen_block(&mut self) {
         self.recent.clear();
-        self.recent
-            .extend_from_slice(&self.blocks.pop_back().unwrap_or_default());
+        self.recent.extend_from_slice(&self.blocks.pop_back().unwrap_or_default());
         self.recent_from -= BLOCK;
     }
 }

@@ -47,9 +47,7 @@ impl CheckedRun {
             self.known.insert(node.view().id);
         }
         let down = members.iter().filter(|id| self.tape.node(**id).is_none());
-        let down: Vec<Node> = down
-            .filter_map(|id| Some(self.tape.disk(*id, at)?.into_promised()))
-            .collect();
+        let down: Vec<Node> = down.filter_map(|id| Some(self.tape.disk(*id, at)?.into_promised())).collect();
         let nodes: Vec<&Node> = running.into_iter().chain(&down).collect();
         self.epoch = nodes.iter().map(|node| node.epoch()).max();
         let Some(furthest) = nodes.iter().max_by_key(|node| node.view().last_applied) else {

@@ -50,13 +50,8 @@ impl LaterStep {
             LaterStep::Rule(_) => true,
             LaterStep::Guarantee(violation) => {
                 violation.is_minority_commit
-                    || [
-                        AcknowledgedIsDurable,
-                        LeaderAppendOnly,
-                        NoVoteForAWorseLog,
-                        OneVoteATerm,
-                    ]
-                    .contains(&violation.guarantee)
+                    || [AcknowledgedIsDurable, LeaderAppendOnly, NoVoteForAWorseLog, OneVoteATerm]
+                        .contains(&violation.guarantee)
             }
         }
     }
@@ -130,19 +125,13 @@ impl Watch {
     fn of(tape: &Tape) -> Option<Watch> {
         let at = tape.reached();
         let down = tape.members().filter(|id| tape.node(*id).is_none());
-        let down: Vec<Node> = down
-            .map(|id| Some(tape.disk(id, at)?.into_promised()))
-            .collect::<Option<_>>()?;
+        let down: Vec<Node> = down.map(|id| Some(tape.disk(id, at)?.into_promised())).collect::<Option<_>>()?;
         let nodes = Vec::from_iter(tape.members().filter_map(|id| tape.node(id)).chain(&down));
         let mut checker = Checker::new(tape.members().last()?.0);
         checker.found(at, &nodes).ok()?;
         let mut step_checker = StepChecker::default();
         nodes.iter().for_each(|node| step_checker.started(at, &checker, node));
-        Some(Watch {
-            checker,
-            step_checker,
-            events: BTreeMap::new(),
-        })
+        Some(Watch { checker, step_checker, events: BTreeMap::new() })
     }
 
     fn check(&mut self, tape: &Tape, turn: &Turn, events: &[(Instant, NodeEvent)]) -> Result<(), Box<LaterStep>> {

@@ -33,11 +33,7 @@ impl CheckedRun {
 
     /// Returns a sentence about the members whose lost data still matters. If there is none, it names the latest loss.
     pub(super) fn describe_losses(&self) -> String {
-        let mut matters: Vec<_> = self
-            .losses
-            .iter()
-            .filter(|(_, id, _)| self.checker.misses_data_of(*id))
-            .collect();
+        let mut matters: Vec<_> = self.losses.iter().filter(|(_, id, _)| self.checker.misses_data_of(*id)).collect();
         if matters.is_empty() {
             matters.extend(self.losses.last());
         }

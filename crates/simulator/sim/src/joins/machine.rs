@@ -81,11 +81,7 @@ impl Machine {
     /// Returns a machine that is about to join. Without `names_port`, its command has only the host.
     pub(super) fn empty(host: String, names_port: bool) -> Machine {
         Machine {
-            wish: Wish {
-                id: None,
-                host,
-                port: names_port.then_some(PORT),
-            },
+            wish: Wish { id: None, host, port: names_port.then_some(PORT) },
             contact: None,
             member: None,
             unfinished: None,
@@ -160,11 +156,7 @@ impl Machine {
             is_well: addresses.of(node.id).reached.is_some(),
             has_never_run: status.configuration.standing(node.id) == Standing::Learner && !has_entries(node.id),
         };
-        let in_use = InUse {
-            members: &addresses.members(),
-            founders,
-            highest: addresses.highest(),
-        };
+        let in_use = InUse { members: &addresses.members(), founders, highest: addresses.highest() };
         let seats = Seats {
             taken: in_use.members.iter().map(seat).collect(),
             free: in_use.free_ids().next(),
@@ -258,11 +250,7 @@ fn addition(wish: &Wish, seats: &Seats, founders: &[Member]) -> Result<Change, S
         founders,
         highest: seats.highest,
     };
-    let newcomer = Newcomer {
-        id: wish.id,
-        address: Some((wish.host.clone(), PORT)),
-        priority: None,
-    };
+    let newcomer = Newcomer { id: wish.id, address: Some((wish.host.clone(), PORT)), priority: None };
     let change = in_use.change(&[newcomer], Standing::Voter, |_| None);
     change.map_err(|why| format!("{why:?}"))
 }

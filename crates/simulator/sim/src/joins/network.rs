@@ -30,16 +30,9 @@ impl Network {
                 let Some((link, cut)) = self.dial(sender, receiver) else {
                     continue;
                 };
-                let has_changed = if cut {
-                    self.cuts.insert(link)
-                } else {
-                    self.cuts.remove(&link)
-                };
+                let has_changed = if cut { self.cuts.insert(link) } else { self.cuts.remove(&link) };
                 if has_changed {
-                    let settings = LinkSettings {
-                        cut,
-                        ..LinkSettings::default()
-                    };
+                    let settings = LinkSettings { cut, ..LinkSettings::default() };
                     let (from, to) = link;
                     world.act(&UserAction::SetLink { from, to, settings })?;
                 }

@@ -48,11 +48,7 @@ impl Ledger {
     /// Returns the items that a complete copy of an epoch has now.
     pub(super) fn promised(&mut self, epoch: u64) -> Vec<i64> {
         let promises = self.of(epoch);
-        if promises.is_warned {
-            Vec::new()
-        } else {
-            promises.items.clone()
-        }
+        if promises.is_warned { Vec::new() } else { promises.items.clone() }
     }
 
     /// Records an acknowledged push. The queue must have the first `earlier` items, which were acknowledged before the push began.

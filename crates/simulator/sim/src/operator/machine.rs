@@ -104,22 +104,14 @@ impl Folder {
 
     pub(super) fn read(&self) -> Option<Data> {
         let identity = self.files.iter().find_map(|file| wal::identity_in(file))?;
-        let founders = (1..56)
-            .filter(|id| identity.member_set.0 >> id & 1 == 1)
-            .map(NodeId)
-            .collect();
+        let founders = (1..56).filter(|id| identity.member_set.0 >> id & 1 == 1).map(NodeId).collect();
         let found = wal::recover(identity, [&self.files[0], &self.files[1]]).ok()?;
         let served_at = self.served_at.first().and_then(|address| {
             let (host, port) = address.rsplit_once(':')?;
             Some(Member::at(identity.node, host.to_owned(), port.parse().ok()?))
         });
-        Some(Data {
-            served_at,
-            node: identity.node,
-            founders,
-            found,
-        })
-        .filter(|data| data.last_entry().1 > LogIndex::ZERO)
+        Some(Data { served_at, node: identity.node, founders, found })
+            .filter(|data| data.last_entry().1 > LogIndex::ZERO)
     }
 }
 
@@ -203,8 +195,7 @@ impl Machine {
 
     /// Returns the process, if it accepts writes.
     pub(super) fn leading(&self) -> Option<&Process> {
-        self.awake()
-            .filter(|it| it.node.view().role == Role::Leader && !self.folders[&self.me.id].is_superseded)
+        self.awake().filter(|it| it.node.view().role == Role::Leader && !self.folders[&self.me.id].is_superseded)
     }
 
     /// Returns what the process tells a command.
@@ -220,10 +211,7 @@ impl Machine {
 
     /// Starts the process, unless the node refuses its folder.
     pub(super) fn boot(&mut self, now: Instant, number: u64, hears_data: bool, without: Option<Safeguard>) {
-        let has_neighbour = self
-            .folders
-            .iter()
-            .any(|(id, folder)| *id != self.me.id && folder.read().is_some());
+        let has_neighbour = self.folders.iter().any(|(id, folder)| *id != self.me.id && folder.read().is_some());
         let has_traces = self.has_traces || (has_neighbour && without != Some(Safeguard::NeighbourFolders));
         let empty_disk = match self.folder().read() {
             Some(_) => EmptyDisk::Wiped,
@@ -243,27 +231,15 @@ impl Machine {
             rules: Rules::default(),
             compact_after: 40,
         };
-        let options = Options {
-            empty_disk,
-            ..Options::default()
-        };
-        let config = NodeConfig {
-            raft,
-            boot: number as u32,
-            epoch: Epoch::default(),
-            links: Vec::new(),
-            options,
-        };
+        let options = Options { empty_disk, ..Options::default() };
+        let config = NodeConfig { raft, boot: number as u32, epoch: Epoch::default(), links: Vec::new(), options };
         let addresses = Addresses::new(self.me.clone(), self.founders.clone());
         let (folder, mut out) = (self.folder(), NodeOutbox::default());
         let Ok((node, _)) = Node::boot(config, [&folder.files[0], &folder.files[1]], now, &mut out) else {
             return;
         };
         let mut inputs = vec![
-            NodeInput::NameHistory(Some(Naming {
-                nonce: number,
-                is_understood: true,
-            })),
+            NodeInput::NameHistory(Some(Naming { nonce: number, is_understood: true })),
             NodeInput::NameDisks(without != Some(Safeguard::DiskIdentity)),
         ];
         let is_outdated = folder.is_outdated;
@@ -345,8 +321,7 @@ impl Process {
             }
             folder.files[self.file].append(&mut self.out.disk);
             let Some(write) = self.out.sync.take() else { return };
-            self.node
-                .step(now, NodeInput::Synced { write, wall_us: 0 }, &mut self.out);
+            self.node.step(now, NodeInput::Synced { write, wall_us: 0 }, &mut self.out);
         }
     }
 }

@@ -47,11 +47,7 @@ impl Site {
         let (position, old) = self.draw_member();
         self.write_off(old);
         let me = self.machines[old].me.clone();
-        let me = if self.random.random() {
-            me
-        } else {
-            Site::place(me.id, self.machines.len())
-        };
+        let me = if self.random.random() { me } else { Site::place(me.id, self.machines.len()) };
         self.note(&format!("replace {} of machine {old} at {}", me.id, me.host));
         self.members[position] = self.add_machine(me);
         self.start(self.members[position]);
@@ -66,10 +62,7 @@ impl Site {
         self.machines[new].folders = self.machines[old].folders.clone();
         // A disk that is moved, or cloned block by block, does not look like a copy.
         self.machines[new].folder().is_copy = self.random.random();
-        self.note(&format!(
-            "move {} from machine {old} to {new}",
-            self.machines[old].me.id
-        ));
+        self.note(&format!("move {} from machine {old} to {new}", self.machines[old].me.id));
         if self.slips() && self.machines[old].awake().is_some() {
             self.note("the move is refused, because the node still runs");
             self.machines[new].folder().is_outdated = self.has(Safeguard::CopiesRejoin);
@@ -95,19 +88,11 @@ impl Site {
         let Some(addresses) = machine.awake().map(|it| &it.addresses) else {
             return Ok(());
         };
-        let in_use = InUse {
-            members: &addresses.members(),
-            founders: &machine.founders,
-            highest: addresses.highest(),
-        };
+        let in_use = InUse { members: &addresses.members(), founders: &machine.founders, highest: addresses.highest() };
         let Some(me) = in_use.free_ids().next().map(|id| Site::place(id, self.machines.len())) else {
             return Ok(());
         };
-        let newcomer = Newcomer {
-            id: Some(me.id),
-            address: Some((me.host.clone(), me.port)),
-            priority: None,
-        };
+        let newcomer = Newcomer { id: Some(me.id), address: Some((me.host.clone(), me.port)), priority: None };
         let Ok(change) = in_use.change(&[newcomer], Standing::Voter, |_| None) else {
             return Ok(());
         };
@@ -159,23 +144,15 @@ impl Site {
     /// another folder that knows nothing of the move, or if the member is the only voter.
     pub(super) fn heed_warning_of_move(&mut self, at: usize) {
         let original = &self.machines[at];
-        let Some(data) = original
-            .folders
-            .get(&original.me.id)
-            .filter(|_| original.copied_to.is_some())
-            .and_then(|it| it.read())
+        let Some(data) =
+            original.folders.get(&original.me.id).filter(|_| original.copied_to.is_some()).and_then(|it| it.read())
         else {
             return;
         };
         let epoch = data.found.hard_state.term.epoch();
-        let folders = self
-            .machines
-            .iter()
-            .flat_map(|it| &it.folders)
-            .filter(|(id, _)| **id != data.node);
-        let mut others = folders
-            .filter_map(|(_, folder)| folder.read())
-            .filter(|it| it.found.hard_state.term.epoch() == epoch);
+        let folders = self.machines.iter().flat_map(|it| &it.folders).filter(|(id, _)| **id != data.node);
+        let mut others =
+            folders.filter_map(|(_, folder)| folder.read()).filter(|it| it.found.hard_state.term.epoch() == epoch);
         let is_unaware = others.any(|other| {
             let logged = other
                 .copy()
@@ -183,10 +160,7 @@ impl Site {
                 .and_then(|(_, it)| LoggedAddress::decode(&it.member(data.node)?.address)?.of(data.node));
             logged.is_none_or(|logged| self.machines[..=at].iter().any(|it| it.me == logged))
         });
-        let voters = data
-            .copy()
-            .configuration()
-            .map_or(data.founders.len(), |(_, it)| it.voters().count());
+        let voters = data.copy().configuration().map_or(data.founders.len(), |(_, it)| it.voters().count());
         self.ledger.of(epoch).is_warned |= is_unaware || voters == 1;
     }
 

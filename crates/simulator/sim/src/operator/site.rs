@@ -53,10 +53,7 @@ impl Site {
             random,
             without,
             is_careless,
-            machines: founders
-                .iter()
-                .map(|me| Machine::new(me.clone(), founders.clone()))
-                .collect(),
+            machines: founders.iter().map(|me| Machine::new(me.clone(), founders.clone())).collect(),
             members: (0..count).collect(),
             epoch: 0,
             backup: Default::default(),
@@ -92,45 +89,27 @@ impl Site {
 
     /// Returns the machine whose process answers as this node, at its address.
     pub(super) fn answering(&self, at: &Member) -> Option<usize> {
-        self.machines
-            .iter()
-            .position(|it| it.me.id == at.id && it.me.host == at.host && it.awake().is_some())
+        self.machines.iter().position(|it| it.me.id == at.id && it.me.host == at.host && it.awake().is_some())
     }
 
     pub(super) fn running(&self, nodes: &[Member]) -> Vec<Running> {
-        nodes
-            .iter()
-            .filter_map(|node| self.machines[self.answering(node)?].running())
-            .collect()
+        nodes.iter().filter_map(|node| self.machines[self.answering(node)?].running()).collect()
     }
 
     /// Returns the member that leads the operator's epoch.
     pub(super) fn leader(&self) -> Option<usize> {
-        let terms = self
-            .members
-            .iter()
-            .filter_map(|at| Some((self.machines[*at].leading()?.node.view().term, *at)));
-        terms
-            .filter(|(term, _)| term.epoch() == self.epoch)
-            .max()
-            .map(|(_, at)| at)
+        let terms = self.members.iter().filter_map(|at| Some((self.machines[*at].leading()?.node.view().term, *at)));
+        terms.filter(|(term, _)| term.epoch() == self.epoch).max().map(|(_, at)| at)
     }
 
     /// Starts or thaws the process of a machine. Another process at its address is stopped first.
     pub(super) fn start(&mut self, at: usize) {
         let host = self.machines[at].me.host.clone();
-        let others = self
-            .machines
-            .iter_mut()
-            .enumerate()
-            .filter(|(other, it)| *other != at && it.me.host == host);
+        let others = self.machines.iter_mut().enumerate().filter(|(other, it)| *other != at && it.me.host == host);
         others.for_each(|(_, machine)| machine.stop());
         self.machines[at].is_frozen = false;
         if self.machines[at].process.is_none() {
-            let hears_data = self
-                .running(&self.machines[at].founders)
-                .iter()
-                .any(|it| it.epoch.is_some());
+            let hears_data = self.running(&self.machines[at].founders).iter().any(|it| it.epoch.is_some());
             let (now, number) = (self.now(), self.random.random());
             self.machines[at].boot(now, number, hears_data, self.without);
         }
@@ -195,19 +174,14 @@ impl Site {
         let out = self.machines[at].turn(now);
         for (peer, bytes) in out.frames {
             // A node also answers one that is no member of its configuration.
-            if self.machines[at]
-                .awake()
-                .is_some_and(|it| it.node.view().configuration.member(peer).is_none())
-            {
+            if self.machines[at].awake().is_some_and(|it| it.node.view().configuration.member(peer).is_none()) {
                 self.dial(at, peer);
             }
             if let Some(to) = self.link(at, peer) {
                 self.give(to, NodeInput::Arrive { from, bytes });
             }
         }
-        out.replies
-            .into_iter()
-            .try_for_each(|(request, reply)| self.receive(at, request, reply))
+        out.replies.into_iter().try_for_each(|(request, reply)| self.receive(at, request, reply))
     }
 
     /// Ends a process that notices that its data is gone. Its service manager starts it again.
@@ -230,10 +204,7 @@ impl Site {
     fn link(&self, at: usize, peer: NodeId) -> Option<usize> {
         let from = self.machines[at].process.as_ref()?;
         let (machine, number) = *from.links.get(&peer)?;
-        let to = self.machines[machine]
-            .process
-            .as_ref()
-            .filter(|to| to.number == number)?;
+        let to = self.machines[machine].process.as_ref().filter(|to| to.number == number)?;
         (from.gate.counts(peer, number) && to.gate.counts(self.machines[at].me.id, from.number)).then_some(machine)
     }
 
@@ -242,11 +213,7 @@ impl Site {
             return;
         };
         let view = process.node.view();
-        let named = self.machines[at]
-            .hints
-            .iter()
-            .map(|node| node.id)
-            .filter(|_| view.is_rejoining);
+        let named = self.machines[at].hints.iter().map(|node| node.id).filter(|_| view.is_rejoining);
         for peer in Vec::from_iter(view.configuration.ids().chain(named).filter(|id| *id != view.id)) {
             self.dial(at, peer);
         }
@@ -258,11 +225,7 @@ impl Site {
         let Some(process) = machine.awake().filter(|_| self.link(at, peer).is_none()) else {
             return;
         };
-        let hints = machine
-            .hints
-            .iter()
-            .chain(&machine.founders)
-            .filter(|node| node.id == peer);
+        let hints = machine.hints.iter().chain(&machine.founders).filter(|node| node.id == peer);
         let candidates = process.addresses.of(peer).candidates(hints.cloned().collect());
         let answering = Vec::from_iter(candidates.iter().filter_map(|node| self.answering(node)));
         let to = answering
@@ -271,35 +234,19 @@ impl Site {
         let reached = to.and_then(|to| Some((to, self.machines[to].awake()?.number, self.machines[to].me.clone())));
         if let Some(process) = &mut self.machines[at].process {
             process.links.remove(&peer);
-            process
-                .links
-                .extend(reached.as_ref().map(|(to, number, _)| (peer, (*to, *number))));
+            process.links.extend(reached.as_ref().map(|(to, number, _)| (peer, (*to, *number))));
             process.addresses.set_reached(peer, reached.map(|(.., node)| node));
         }
     }
 
     fn are_of_one_cluster(&mut self, first: usize, second: usize) -> bool {
         let have_same_founders = ids(&self.machines[first].founders) == ids(&self.machines[second].founders);
-        let is_tested = self.has(if have_same_founders {
-            Safeguard::TestedGreetings
-        } else {
-            Safeguard::FoundersNotice
-        });
-        if let Ok(
-            [
-                Machine {
-                    process: Some(first), ..
-                },
-                Machine {
-                    process: Some(second), ..
-                },
-            ],
-        ) = self.machines.get_disjoint_mut([first, second])
+        let is_tested =
+            self.has(if have_same_founders { Safeguard::TestedGreetings } else { Safeguard::FoundersNotice });
+        if let Ok([Machine { process: Some(first), .. }, Machine { process: Some(second), .. }]) =
+            self.machines.get_disjoint_mut([first, second])
             && is_tested
-            && first
-                .gate
-                .other_history(&second.gate.credentials(&second.addresses))
-                .is_some()
+            && first.gate.other_history(&second.gate.credentials(&second.addresses)).is_some()
         {
             (first.warns, second.warns) = (true, true);
             return false;
@@ -312,10 +259,7 @@ impl Site {
         let (Some(ours), Some(theirs)) = (self.machines[judge].awake(), self.machines[caller].awake()) else {
             return false;
         };
-        let (peer, credentials) = (
-            self.machines[caller].me.clone(),
-            theirs.gate.credentials(&theirs.addresses),
-        );
+        let (peer, credentials) = (self.machines[caller].me.clone(), theirs.gate.credentials(&theirs.addresses));
         let may_rejoin = theirs.node.view().leader.is_none() && self.has(Safeguard::CopiesRejoin);
         let asked = ours.gate.address_to_ask(&ours.addresses, &peer, &credentials);
         let occupant = asked.and_then(|at| self.machines[self.answering(&at)?].awake());
@@ -349,18 +293,9 @@ impl Site {
 
     /// Sends a leader a change of the members, to which it adds the addresses.
     pub(super) fn change_members(&mut self, at: usize, mut change: Change) {
-        if self.machines[at]
-            .leading()
-            .is_some_and(|it| it.addresses.complete(&mut change).is_ok())
-        {
+        if self.machines[at].leading().is_some_and(|it| it.addresses.complete(&mut change).is_ok()) {
             let body = Request::Admin(Box::new(AdminRequest::ChangeMembers(change)));
-            self.give(
-                at,
-                NodeInput::Request {
-                    request: RequestId(u64::MAX),
-                    body,
-                },
-            );
+            self.give(at, NodeInput::Request { request: RequestId(u64::MAX), body });
         }
     }
 
@@ -371,22 +306,14 @@ impl Site {
         };
         let view = process.node.view();
         let promises = self.ledger.of(view.term.epoch());
-        let logged = view
-            .configuration
-            .ids()
-            .filter_map(|id| process.addresses.of(id).logged);
+        let logged = view.configuration.ids().filter_map(|id| process.addresses.of(id).logged);
         // A machine without data belongs to no history yet, and may join any.
         let is_stranger = |node: &&Member| {
             let mut machines = self.machines.iter().filter(|it| it.me == **node);
-            machines.all(|it| {
-                it.running()
-                    .and_then(|it| it.epoch)
-                    .is_some_and(|epoch| epoch != view.term.epoch())
-            })
+            machines.all(|it| it.running().and_then(|it| it.epoch).is_some_and(|epoch| epoch != view.term.epoch()))
         };
-        if let Some(wrong) = logged
-            .filter(|node| view.term.epoch() == self.epoch && !promises.given.contains(node))
-            .find(is_stranger)
+        if let Some(wrong) =
+            logged.filter(|node| view.term.epoch() == self.epoch && !promises.given.contains(node)).find(is_stranger)
         {
             return Err(Harm::WrongAddress(wrong.clone()));
         }
@@ -395,13 +322,7 @@ impl Site {
         if !process.addresses.moved().is_empty() {
             self.change_members(at, Change::default());
         }
-        self.give(
-            at,
-            NodeInput::Request {
-                request: RequestId(item),
-                body: Request::OpenSession { nonce: item },
-            },
-        );
+        self.give(at, NodeInput::Request { request: RequestId(item), body: Request::OpenSession { nonce: item } });
         Ok(())
     }
 
@@ -409,15 +330,10 @@ impl Site {
         let item = request.0 as i64;
         match reply {
             Reply::SessionOpened(session) => {
-                for (sequence, write) in [
-                    (1, Write::CreateQueue { label: Label(1) }),
-                    (2, Write::Push { qid: QUEUE, item }),
-                ] {
-                    let body = Request::Write {
-                        session,
-                        sequence: Sequence(sequence),
-                        write,
-                    };
+                for (sequence, write) in
+                    [(1, Write::CreateQueue { label: Label(1) }), (2, Write::Push { qid: QUEUE, item })]
+                {
+                    let body = Request::Write { session, sequence: Sequence(sequence), write };
                     self.give(at, NodeInput::Request { request, body });
                 }
                 Ok(())
@@ -435,11 +351,7 @@ impl Site {
         let epoch = process.node.view().term.epoch();
         // The command has warned only of nodes that it could not reach. One that reaches the new leader must say so itself.
         // That takes one attempt to connect: a leader that thaws can finish a write before it hears anybody else.
-        let has_dialled = |at: usize| {
-            self.machines[at]
-                .awake()
-                .is_some_and(|it| self.dialled.contains(&it.number))
-        };
+        let has_dialled = |at: usize| self.machines[at].awake().is_some_and(|it| self.dialled.contains(&it.number));
         let peers = process.addresses.members();
         let could_know = epoch != self.epoch
             && self.leader().is_some_and(|leader| {
@@ -450,7 +362,6 @@ impl Site {
             return Err(Harm::TwoSides(machine.me.clone()));
         }
         let queue = process.node.queues().queue(QUEUE).ok_or(Harm::Lost(item))?;
-        self.ledger
-            .acknowledge(epoch, item, self.pushes[item as usize], queue.items)
+        self.ledger.acknowledge(epoch, item, self.pushes[item as usize], queue.items)
     }
 }

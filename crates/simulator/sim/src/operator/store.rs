@@ -29,10 +29,7 @@ impl Site {
     }
 
     fn promised_by(&mut self, copies: &[Folder]) -> Vec<i64> {
-        copies
-            .iter()
-            .find_map(Folder::read)
-            .map_or_default(|data| self.ledger.promised(data.last_entry().0.epoch()))
+        copies.iter().find_map(Folder::read).map_or_default(|data| self.ledger.promised(data.last_entry().0.epoch()))
     }
 
     pub(super) fn restore(&mut self) -> Result<(), Harm> {
@@ -86,22 +83,15 @@ impl Site {
             it.last_entry().0.epoch() != latest.last_entry().0.epoch()
                 || name(it).zip(name(latest)).is_some_and(|(a, b)| a != b)
         };
-        let members = latest
-            .copy()
-            .configuration()
-            .map_or_else(|| Configuration::of_voters(&latest.founders), |(_, it)| it);
-        let logged = members
-            .members
-            .iter()
-            .filter_map(|it| LoggedAddress::decode(&it.address)?.of(it.id));
+        let members =
+            latest.copy().configuration().map_or_else(|| Configuration::of_voters(&latest.founders), |(_, it)| it);
+        let logged = members.members.iter().filter_map(|it| LoggedAddress::decode(&it.address)?.of(it.id));
         let founders = self.edit_founders();
         let running = self.running(&Vec::from_iter(logged.chain(founders.clone())));
         if copies.iter().any(is_stranger) || (asks && guards::check_stopped(&running, None, false).is_err()) {
             return self.note(&format!("{command} is refused"));
         }
-        let overlooked = running
-            .iter()
-            .filter_map(|it| Some(self.machines[self.answering(&it.node)?].awake()?.number));
+        let overlooked = running.iter().filter_map(|it| Some(self.machines[self.answering(&it.node)?].awake()?.number));
         let overlooked = Vec::from_iter(overlooked);
         self.ledger.overlooked.extend(overlooked);
         let counts = |doubt: &Doubt| *doubt == Doubt::CatchingUp || self.has(Safeguard::DoubtedCopies);
@@ -109,18 +99,12 @@ impl Site {
             let first_addresses = it.served_at.as_ref().map_or(founders.as_slice(), std::slice::from_ref);
             it.copy().doubt(latest.copy(), first_addresses).filter(counts).is_none()
         };
-        let risk = Risk::of(&members, |node| {
-            copies.iter().any(|it| it.node == node && is_complete(it))
-        });
+        let risk = Risk::of(&members, |node| copies.iter().any(|it| it.node == node && is_complete(it)));
         let Some(Data { mut found, .. }) = copies.pop() else {
             return;
         };
         self.epoch = history::epochs::drawn(self.random.random(), self.steps.len() as u32);
-        self.note(&format!(
-            "{command} with the founders {:?}; may lose: {}",
-            ids(&founders),
-            risk.may_lose
-        ));
+        self.note(&format!("{command} with the founders {:?}; may lose: {}", ids(&founders), risk.may_lose));
         found.hard_state = restored::begin(self.epoch, found.snapshot.as_mut(), &mut found.log);
         let promises = self.ledger.of(self.epoch);
         (promises.items, promises.given) = (if risk.may_lose { Vec::new() } else { items }, founders.clone());
@@ -157,9 +141,7 @@ impl Site {
             let machine = &mut self.machines[at];
             machine.stop();
             (machine.founders, machine.hints) = (founders.to_vec(), Vec::new());
-            let here = founders
-                .iter()
-                .filter(|other| *other == node || (at == first && leaves_all));
+            let here = founders.iter().filter(|other| *other == node || (at == first && leaves_all));
             machine.folders = here.map(|node| (node.id, folder_of(node))).collect();
         }
         self.members = members;

@@ -35,27 +35,11 @@ const THEME_INTERVAL_MIN: Duration = Duration::from_millis(250);
 /// Combinations of faults that cause together what none causes alone.
 const THEMES: [&[FaultKind]; 4] = [
     // Leaders change, and messages of one term arrive in another.
-    &[
-        FaultKind::HeavyTail,
-        FaultKind::OldMessages,
-        FaultKind::LeaderCut,
-        FaultKind::LeaderCrash,
-    ],
+    &[FaultKind::HeavyTail, FaultKind::OldMessages, FaultKind::LeaderCut, FaultKind::LeaderCrash],
     // Leaders fail in the middle of replication (figure 8).
-    &[
-        FaultKind::UnheardLeaders,
-        FaultKind::LeaderCrash,
-        FaultKind::LeaderCut,
-        FaultKind::SlowFlush,
-    ],
+    &[FaultKind::UnheardLeaders, FaultKind::LeaderCrash, FaultKind::LeaderCut, FaultKind::SlowFlush],
     // Disks fail, and their contents matter afterwards.
-    &[
-        FaultKind::FailedFlush,
-        FaultKind::Miscount,
-        FaultKind::NoRoom,
-        FaultKind::CrashInPersist,
-        FaultKind::RestartAll,
-    ],
+    &[FaultKind::FailedFlush, FaultKind::Miscount, FaultKind::NoRoom, FaultKind::CrashInPersist, FaultKind::RestartAll],
     // The members change while leaders fail. Only runs in which members change draw this theme.
     &[
         FaultKind::Members,
@@ -92,11 +76,7 @@ impl<'a> Draw<'a> {
     pub(super) fn new(settings: &'a Settings) -> Draw<'a> {
         let mut random = ChaCha8Rng::seed_from_u64(settings.seed);
         random.set_stream(PLAN_STREAM);
-        Draw {
-            random,
-            settings,
-            unwell_until: vec![Instant(0); usize::from(settings.nodes)],
-        }
+        Draw { random, settings, unwell_until: vec![Instant(0); usize::from(settings.nodes)] }
     }
 
     fn between(&mut self, low: u64, high: u64) -> u64 {
@@ -106,11 +86,7 @@ impl<'a> Draw<'a> {
     /// Draws a time from `low_us` to `high_us`, mostly a short one.
     fn span(&mut self, low_us: u64, high_us: u64) -> Duration {
         let long = self.between(low_us, high_us.max(low_us));
-        Duration(if self.between(0, 2) == 0 {
-            long
-        } else {
-            low_us + (long - low_us) / 8
-        })
+        Duration(if self.between(0, 2) == 0 { long } else { low_us + (long - low_us) / 8 })
     }
 
     pub(super) fn faults(&mut self) -> Vec<Fault> {
@@ -142,11 +118,7 @@ impl<'a> Draw<'a> {
                     }
                     _ => self.lasts(what, at, storm.ends),
                 };
-                faults.push(Fault {
-                    at,
-                    lasts: lasts.min(end.since(at)),
-                    what,
-                });
+                faults.push(Fault { at, lasts: lasts.min(end.since(at)), what });
             }
         }
     }
@@ -177,11 +149,7 @@ impl<'a> Draw<'a> {
             let kinds = kinds.to_vec();
             return Storm { ends, kinds, interval };
         }
-        Storm {
-            ends,
-            kinds: few,
-            interval: closer,
-        }
+        Storm { ends, kinds: few, interval: closer }
     }
 
     /// Draws how long a fault lasts. Only some faults may outlast their storm.
@@ -231,9 +199,7 @@ impl<'a> Draw<'a> {
     fn may_be_unwell(&self, node: NodeId, at: Instant) -> bool {
         let position = usize::from(node.0) - 1;
         let others = self.unwell_until.iter().enumerate();
-        let unwell = others
-            .filter(|(other, until)| *other != position && **until > at)
-            .count();
+        let unwell = others.filter(|(other, until)| *other != position && **until > at).count();
         unwell < usize::from(self.settings.losable())
     }
 
@@ -242,30 +208,18 @@ impl<'a> Draw<'a> {
         let nodes = self.settings.nodes;
         let node = self.node();
         let pair = |draw: &mut Self| {
-            (nodes > 1).then(|| {
-                (
-                    node,
-                    NodeId(1 + (node.0 - 1 + draw.between(1, u64::from(nodes) - 1) as u8) % nodes),
-                )
-            })
+            (nodes > 1).then(|| (node, NodeId(1 + (node.0 - 1 + draw.between(1, u64::from(nodes) - 1) as u8) % nodes)))
         };
         Some(match kind {
-            FaultKind::Drop => FaultSpec::Drop {
-                per_mille: [20, 100, 300, 600][self.between(0, 3) as usize],
-            },
-            FaultKind::Duplicate => FaultSpec::Duplicate {
-                per_mille: [100, 500, 1000][self.between(0, 2) as usize],
-            },
-            FaultKind::Reorder => FaultSpec::Reorder {
-                jitter_us: self.between(5_000, 100_000),
-            },
-            FaultKind::Delay => FaultSpec::Delay {
-                delay_us: self.between(0, 200_000),
-                jitter_us: self.between(0, 200_000),
-            },
-            FaultKind::Partition if nodes > 1 => FaultSpec::Partition {
-                side: self.between(1, (1 << nodes) - 2) as u16,
-            },
+            FaultKind::Drop => FaultSpec::Drop { per_mille: [20, 100, 300, 600][self.between(0, 3) as usize] },
+            FaultKind::Duplicate => FaultSpec::Duplicate { per_mille: [100, 500, 1000][self.between(0, 2) as usize] },
+            FaultKind::Reorder => FaultSpec::Reorder { jitter_us: self.between(5_000, 100_000) },
+            FaultKind::Delay => {
+                FaultSpec::Delay { delay_us: self.between(0, 200_000), jitter_us: self.between(0, 200_000) }
+            }
+            FaultKind::Partition if nodes > 1 => {
+                FaultSpec::Partition { side: self.between(1, (1 << nodes) - 2) as u16 }
+            }
             FaultKind::OneWayCut => pair(self).map(|(from, to)| FaultSpec::OneWayCut { from, to })?,
             FaultKind::SlowLink => {
                 let delay_us = self.between(50_000, 1_000_000);
@@ -275,42 +229,26 @@ impl<'a> Draw<'a> {
                 let period_us = self.between(20_000, 400_000);
                 pair(self).map(|(one, other)| FaultSpec::Flap { one, other, period_us })?
             }
-            FaultKind::Crash => FaultSpec::Crash {
-                node,
-                tail: self.tail(),
-            },
+            FaultKind::Crash => FaultSpec::Crash { node, tail: self.tail() },
             FaultKind::LeaderCrash => FaultSpec::LeaderCrash { tail: self.tail() },
             FaultKind::LeaderCut if nodes > 1 => {
                 let how = self.between(0, 3);
-                FaultSpec::LeaderCut {
-                    hears: how == 0,
-                    is_heard: how == 1,
-                }
+                FaultSpec::LeaderCut { hears: how == 0, is_heard: how == 1 }
             }
-            FaultKind::UnheardLeaders if nodes > 1 => FaultSpec::UnheardLeaders {
-                per_mille: [500, 900, 1000][self.between(0, 2) as usize],
-            },
-            FaultKind::CrashInPersist => FaultSpec::CrashInPersist {
-                node,
-                tail: self.tail(),
-            },
+            FaultKind::UnheardLeaders if nodes > 1 => {
+                FaultSpec::UnheardLeaders { per_mille: [500, 900, 1000][self.between(0, 2) as usize] }
+            }
+            FaultKind::CrashInPersist => FaultSpec::CrashInPersist { node, tail: self.tail() },
             FaultKind::RestartAll => FaultSpec::RestartAll { tail: self.tail() },
             FaultKind::Pause => FaultSpec::Pause { node },
-            FaultKind::Skew => FaultSpec::Skew {
-                node,
-                per_mille: [100, 250, 500, 2_000, 5_000, 10_000][self.between(0, 5) as usize],
-            },
-            FaultKind::SlowFlush => FaultSpec::SlowFlush {
-                node,
-                us: self.between(10_000, 400_000),
-            },
+            FaultKind::Skew => {
+                FaultSpec::Skew { node, per_mille: [100, 250, 500, 2_000, 5_000, 10_000][self.between(0, 5) as usize] }
+            }
+            FaultKind::SlowFlush => FaultSpec::SlowFlush { node, us: self.between(10_000, 400_000) },
             FaultKind::LateFlush => FaultSpec::LateFlush { node },
             FaultKind::OutlastingFlush => {
                 let timeout_us = self.settings.timing.election_max.0;
-                FaultSpec::OutlastingFlush {
-                    node,
-                    us: self.between(timeout_us, 4 * timeout_us),
-                }
+                FaultSpec::OutlastingFlush { node, us: self.between(timeout_us, 4 * timeout_us) }
             }
             FaultKind::FailedFlush => FaultSpec::FailedFlush { node },
             FaultKind::Miscount => FaultSpec::Miscount {
@@ -333,29 +271,20 @@ impl<'a> Draw<'a> {
                 per_mille: [20, 100, 200, 400][self.between(0, 3) as usize],
                 least_us: [50_000, 400_000, 1_600_000][self.between(0, 2) as usize],
             },
-            FaultKind::OldMessages => FaultSpec::OldMessages {
-                count: self.between(1, 200) as u16,
-            },
+            FaultKind::OldMessages => FaultSpec::OldMessages { count: self.between(1, 200) as u16 },
             FaultKind::Deaf if nodes > 1 => FaultSpec::Deaf { node },
-            FaultKind::SlowNode if nodes > 1 => FaultSpec::SlowNode {
-                node,
-                delay_us: self.between(20_000, 600_000),
-            },
+            FaultKind::SlowNode if nodes > 1 => FaultSpec::SlowNode { node, delay_us: self.between(20_000, 600_000) },
             FaultKind::DiskFull => FaultSpec::DiskFull { node },
-            FaultKind::NoRoom => FaultSpec::NoRoom {
-                node: (self.between(0, 1) == 0).then_some(node),
-            },
+            FaultKind::NoRoom => FaultSpec::NoRoom { node: (self.between(0, 1) == 0).then_some(node) },
             FaultKind::GoBack => FaultSpec::GoBack {
                 boots: self.between(0, 2) == 0,
                 stays_behind: (nodes > 2 && self.between(0, 1) == 0).then_some(node),
                 clients_go_on: [0, self.between(0, 0xffff), 0xffff][self.between(0, 2) as usize] as u16,
             },
             FaultKind::Abandon => FaultSpec::Abandon { client: self.client() },
-            FaultKind::OldRequest => FaultSpec::OldRequest {
-                client: self.client(),
-                node,
-                back: self.between(1, 8) as u8,
-            },
+            FaultKind::OldRequest => {
+                FaultSpec::OldRequest { client: self.client(), node, back: self.between(1, 8) as u8 }
+            }
             FaultKind::LongDeaf => self.may_be_unwell(node, at).then_some(FaultSpec::Deaf { node })?,
             FaultKind::Chain => (nodes > 2).then_some(FaultSpec::Chain { first: node })?,
             FaultKind::Star => {
@@ -363,18 +292,10 @@ impl<'a> Draw<'a> {
                 (nodes > 2).then_some(FaultSpec::Star { hub: node, alone_us })?
             }
             FaultKind::StalledDisk => FaultSpec::StalledDisk,
-            FaultKind::Transfer => FaultSpec::Transfer {
-                to: (self.between(0, 2) > 0).then_some(node),
-            },
+            FaultKind::Transfer => FaultSpec::Transfer { to: (self.between(0, 2) > 0).then_some(node) },
             FaultKind::Members => self.change(node),
-            FaultKind::Rejoin => FaultSpec::Rejoin {
-                node,
-                is_refused: self.between(0, 2) == 0,
-            },
-            FaultKind::NewIdentity => FaultSpec::NewIdentity {
-                node,
-                is_refused: self.between(0, 2) == 0,
-            },
+            FaultKind::Rejoin => FaultSpec::Rejoin { node, is_refused: self.between(0, 2) == 0 },
+            FaultKind::NewIdentity => FaultSpec::NewIdentity { node, is_refused: self.between(0, 2) == 0 },
             FaultKind::Partition
             | FaultKind::Deaf
             | FaultKind::LeaderCut
@@ -401,16 +322,10 @@ impl<'a> Draw<'a> {
             // This leaves no voter, so the leader must refuse it.
             9 => (0, some, all & !some),
             how => {
-                return FaultSpec::RemoveLeader {
-                    stays_learner: how == 10,
-                };
+                return FaultSpec::RemoveLeader { stays_learner: how == 10 };
             }
         };
-        FaultSpec::ChangeMembers {
-            voters,
-            learners,
-            removed,
-        }
+        FaultSpec::ChangeMembers { voters, learners, removed }
     }
 
     /// Draws what a crash leaves of data that was not flushed.
@@ -430,9 +345,7 @@ impl<'a> Draw<'a> {
     }
 
     pub(super) fn operations(&mut self) -> Vec<(Instant, u16, Operation)> {
-        let Settings {
-            rate, queues, duration, ..
-        } = *self.settings;
+        let Settings { rate, queues, duration, .. } = *self.settings;
         let queues = u64::from(queues);
         let mut operations = Vec::new();
         let mut at_us = FIRST_OPERATION_US;
@@ -449,9 +362,7 @@ impl<'a> Draw<'a> {
             let one_more = u64::from(self.between(0, 19) == 0);
             let qid = QueueId(self.between(1, queues + one_more));
             let operation = if (operations.len() as u64) < queues {
-                Operation::Write(Write::CreateQueue {
-                    label: Label(operations.len() as i64 + 1),
-                })
+                Operation::Write(Write::CreateQueue { label: Label(operations.len() as i64 + 1) })
             } else {
                 match self.between(0, 99) {
                     0..=1 => Operation::Write(Write::CreateQueue { label }),

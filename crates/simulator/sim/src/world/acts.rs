@@ -80,14 +80,7 @@ impl World<'_> {
             UserAction::FireTimer(id) => self.input_to(id, NodeInput::FireTimer),
             UserAction::Submit(operation) => {
                 if let Some(client) = self.idlest_client() {
-                    self.order(
-                        client,
-                        Order {
-                            operation,
-                            label: None,
-                            ticket,
-                        },
-                    );
+                    self.order(client, Order { operation, label: None, ticket });
                 }
                 Ok(())
             }
@@ -96,11 +89,7 @@ impl World<'_> {
     }
 
     fn simulate(&mut self, fault: &SimulatedFault, ticket: Option<usize>) -> Result<(), Violation> {
-        let order = |operation: &ftqueue::Operation, label| Order {
-            operation: operation.clone(),
-            label,
-            ticket,
-        };
+        let order = |operation: &ftqueue::Operation, label| Order { operation: operation.clone(), label, ticket };
         match *fault {
             SimulatedFault::Alter(alteration) => return self.alter(alteration),
             SimulatedFault::Edit(ref edits) => return self.edit_all(edits),
@@ -227,13 +216,7 @@ impl World<'_> {
         if let Some(checker) = &mut self.checker {
             checker.lost_data(self.now, id);
         }
-        self.record_segment(
-            position,
-            TapeSegment::Down {
-                at: self.now,
-                starts_as: None,
-            },
-        );
+        self.record_segment(position, TapeSegment::Down { at: self.now, starts_as: None });
         self.report(|| RunEventKind::Lost { node: id });
     }
 

@@ -15,11 +15,7 @@ impl World<'_> {
     pub fn add_slot(&mut self) -> Option<NodeId> {
         let before = self.slots.len();
         // A branch does not know the settings of a lost node.
-        let model = self
-            .slots
-            .iter()
-            .min_by_key(|slot| slot.lost)
-            .filter(|_| before < WORKERS_MAX)?;
+        let model = self.slots.iter().min_by_key(|slot| slot.lost).filter(|_| before < WORKERS_MAX)?;
         let id = NodeId(before as u8 + 1);
         let mut config = model.config.clone();
         (config.raft.id, config.epoch, config.options.empty_disk) = (id, self.epoch, EmptyDisk::New);
@@ -33,12 +29,8 @@ impl World<'_> {
         let ids = self.ids();
         for &from in &ids {
             for &to in ids.iter().filter(|to| from == id || **to == id) {
-                let (position, number) = (
-                    link_position(ids.len(), from, to),
-                    u64::from(from.0) << 8 | u64::from(to.0),
-                );
-                self.links
-                    .insert(position, new_link(self.scenario.settings.seed, number));
+                let (position, number) = (link_position(ids.len(), from, to), u64::from(from.0) << 8 | u64::from(to.0));
+                self.links.insert(position, new_link(self.scenario.settings.seed, number));
                 self.latest_us.insert(position, 0);
             }
         }

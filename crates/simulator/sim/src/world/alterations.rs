@@ -14,11 +14,9 @@ impl World<'_> {
         self.fault_by_hand("altered".to_owned(), Some(alteration.to_string()));
         self.fault_by_hand("altered".to_owned(), None);
         match alteration {
-            Alteration::NextIndex {
-                leader,
-                follower,
-                index,
-            } => self.input_to(leader, NodeInput::SetNextIndex(follower, index)),
+            Alteration::NextIndex { leader, follower, index } => {
+                self.input_to(leader, NodeInput::SetNextIndex(follower, index))
+            }
             Alteration::CutLog(id, last) => self.cut_log(id, last),
             Alteration::EarlyStepDown => {
                 self.steps_down_early = true;

@@ -59,9 +59,8 @@ impl World<'static> {
     ) -> World<'static> {
         let moment = tape.cluster_at(at);
         let now = moment.at;
-        let mut disks: Vec<Option<DiskState>> = (moment.nodes.iter())
-            .map(|(id, node)| node.is_none().then(|| tape.disk(*id, now)).flatten())
-            .collect();
+        let mut disks: Vec<Option<DiskState>> =
+            (moment.nodes.iter()).map(|(id, node)| node.is_none().then(|| tape.disk(*id, now)).flatten()).collect();
         let running = || moment.nodes.iter().filter_map(|(_, node)| node.as_ref());
         let ids: Vec<NodeId> = moment.nodes.iter().map(|(id, _)| *id).collect();
         let stopped = disks.iter().flatten().map(|disk| &disk.starts_as);
@@ -112,19 +111,9 @@ impl World<'static> {
                 (None, None) => world.slots[position(id)].lost = true,
             }
         }
-        let frames = frames
-            .into_iter()
-            .filter(|frame| ids.contains(&frame.from) && ids.contains(&frame.to));
+        let frames = frames.into_iter().filter(|frame| ids.contains(&frame.from) && ids.contains(&frame.to));
         for InFlightFrame { from, to, bytes } in frames {
-            world.schedule(
-                now,
-                Event::Frame {
-                    from,
-                    to,
-                    bytes,
-                    by: None,
-                },
-            );
+            world.schedule(now, Event::Frame { from, to, bytes, by: None });
         }
         world
     }

@@ -48,11 +48,7 @@ impl World<'_> {
 
     /// Begins the oldest call in line on each side whose clients are idle.
     pub(super) fn serve_line(&mut self) {
-        while let Some(position) = self
-            .line
-            .iter()
-            .position(|(id, _)| self.count_clients_on(&self.side_of(*id)) == 0)
-        {
+        while let Some(position) = self.line.iter().position(|(id, _)| self.count_clients_on(&self.side_of(*id)) == 0) {
             let (id, order) = self.line.remove(position);
             self.submit_beside(id, order, true);
         }
@@ -92,10 +88,7 @@ impl World<'_> {
     /// Returns the ticket of the call that a client has begun at an instant: see [`World::act_with_ticket`].
     pub fn ticket_of(&self, client: u16, at: Instant) -> Option<usize> {
         let begun = &self.callers.iter().find(|caller| caller.number == client)?.begun;
-        begun
-            .binary_search_by_key(&at, |(then, _)| *then)
-            .ok()
-            .map(|position| begun[position].1)
+        begun.binary_search_by_key(&at, |(then, _)| *then).ok().map(|position| begun[position].1)
     }
 
     /// Returns the latest session that no client of this world has, with the number of its next write.
@@ -110,9 +103,7 @@ impl World<'_> {
         let is_unused = |id: SessionId| self.callers.iter().all(|caller| caller.session != Some(id));
         let free = (leader.queues().sessions()).filter(|it| it.key.is_none() && is_unused(it.id));
         // A session without a write may be on its way to the client that has opened it.
-        let (_, id, last) = free
-            .filter_map(|it| Some((it.last_used, it.id, it.last_write?)))
-            .max_by_key(|it| it.0)?;
+        let (_, id, last) = free.filter_map(|it| Some((it.last_used, it.id, it.last_write?))).max_by_key(|it| it.0)?;
         (is_latest && view.last_applied == view.last_index()).then_some((id, Sequence(last.0 + 1)))
     }
 
@@ -143,10 +134,7 @@ impl World<'_> {
     /// Returns the side of a node, by the links that a person has cut.
     fn side_of(&self, id: NodeId) -> Vec<NodeId> {
         let is_cut = |from: NodeId, to: NodeId| {
-            let mut links = self
-                .member(from)
-                .into_iter()
-                .flat_map(|at| &self.slots[at].config.links);
+            let mut links = self.member(from).into_iter().flat_map(|at| &self.slots[at].config.links);
             links.any(|(peer, link)| *peer == to && link.cut)
         };
         trace::side_of(id, &self.ids(), &is_cut)
@@ -165,12 +153,7 @@ impl World<'_> {
     /// Returns the queues and their sizes, as the node knows them that has applied most entries.
     pub(crate) fn queue_sizes(&self) -> Vec<(QueueId, usize)> {
         let knows_most = self.nodes().max_by_key(|node| node.view().last_applied);
-        knows_most.map_or_default(|node| {
-            node.queues()
-                .queues()
-                .map(|queue| (queue.qid, queue.items.len()))
-                .collect()
-        })
+        knows_most.map_or_default(|node| node.queues().queues().map(|queue| (queue.qid, queue.items.len())).collect())
     }
 
     /// Describes why the cluster has not converged: the state of every node, and the clients that still wait.

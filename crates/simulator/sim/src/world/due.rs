@@ -40,10 +40,7 @@ pub(super) enum Next {
 impl DeadlineCache {
     /// Creates a cache that reads all deadlines at its first use.
     pub(super) fn not_asked() -> DeadlineCache {
-        DeadlineCache {
-            is_stale: true,
-            ..DeadlineCache::default()
-        }
+        DeadlineCache { is_stale: true, ..DeadlineCache::default() }
     }
 
     fn find_first_caller(&mut self) {
@@ -68,9 +65,7 @@ impl World<'_> {
     /// Returns the next flush or timer, and when it is due, if that is before `before`.
     pub(super) fn next_due(&mut self, before: Instant) -> Option<(Instant, Next)> {
         if std::mem::take(&mut self.due.is_stale) {
-            self.due.slots = (0..self.slots.len())
-                .map(|position| self.node_deadlines(position))
-                .collect();
+            self.due.slots = (0..self.slots.len()).map(|position| self.node_deadlines(position)).collect();
             self.due.callers = self.callers.iter().map(|caller| caller.client.deadline()).collect();
             self.due.find_first_caller();
         }

@@ -178,10 +178,7 @@ impl<'a> World<'a> {
             return position;
         }
         // A branch also has the clients whose calls it continues.
-        self.callers
-            .iter()
-            .position(|caller| caller.number == number)
-            .unwrap_or(position)
+        self.callers.iter().position(|caller| caller.number == number).unwrap_or(position)
     }
 
     pub(super) fn handle_event(&mut self, event: Event) -> Result<(), Violation> {
@@ -200,10 +197,11 @@ impl<'a> World<'a> {
                 self.input(position(to), NodeInput::Arrive { from, bytes })
             }
             Event::Closed { from, to } => self.input(position(to), NodeInput::Disconnected(from)),
-            Event::Request { to: node, request, .. }
-            | Event::Reply {
-                from: node, request, ..
-            } if self.is_beyond_cut(node, request) => Ok(()),
+            Event::Request { to: node, request, .. } | Event::Reply { from: node, request, .. }
+                if self.is_beyond_cut(node, request) =>
+            {
+                Ok(())
+            }
             Event::Request { to, request, body } => self.input(position(to), NodeInput::Request { request, body }),
             Event::AdminDue { deadline } => {
                 if deadline == self.admin.deadline() {

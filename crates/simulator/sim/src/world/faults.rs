@@ -60,10 +60,7 @@ impl World<'_> {
         };
         let lasts = self.bearable(what, lasts);
         self.faults_begun += 1;
-        self.report(|| RunEventKind::FaultBegan {
-            fault,
-            text: what.to_string(),
-        });
+        self.report(|| RunEventKind::FaultBegan { fault, text: what.to_string() });
         self.active.push((fault, Fault { at, lasts, what }));
         self.update_effects();
         self.schedule(at + lasts, Event::FaultEnds { fault });
@@ -71,11 +68,7 @@ impl World<'_> {
             FaultSpec::Crash { node, tail } => {
                 let is_aimed = matches!(self.scenario.faults[fault].what, FaultSpec::LeaderCrash { .. });
                 if self.crash(position(node), tail) {
-                    self.coverage.note(if is_aimed {
-                        FaultKind::LeaderCrash
-                    } else {
-                        FaultKind::Crash
-                    });
+                    self.coverage.note(if is_aimed { FaultKind::LeaderCrash } else { FaultKind::Crash });
                 }
             }
             FaultSpec::CrashInPersist { node, tail } => {
@@ -126,14 +119,7 @@ impl World<'_> {
                 let position = usize::from(client) % self.callers.len();
                 if let Some((request, body)) = self.callers[position].old_request(back) {
                     self.coverage.note(FaultKind::OldRequest);
-                    self.schedule(
-                        self.now,
-                        Event::Request {
-                            to: node,
-                            request,
-                            body,
-                        },
-                    );
+                    self.schedule(self.now, Event::Request { to: node, request, body });
                 }
             }
             FaultSpec::GoBack { .. } => self.save_checkpoint(fault),
@@ -212,11 +198,7 @@ impl World<'_> {
             FaultSpec::RemoveLeader { stays_learner } => {
                 let leader = bit_of(self.leader()?);
                 let (learners, removed) = if stays_learner { (leader, 0) } else { (0, leader) };
-                Some(FaultSpec::ChangeMembers {
-                    voters: 0,
-                    learners,
-                    removed,
-                })
+                Some(FaultSpec::ChangeMembers { voters: 0, learners, removed })
             }
             FaultSpec::Rejoin { node, .. } => self.wipes_now(node).then_some(what),
             FaultSpec::NewIdentity { node, .. } => {
@@ -313,8 +295,7 @@ impl World<'_> {
     }
 
     pub(super) fn is_paused(&self, id: NodeId) -> bool {
-        self.active()
-            .any(|fault| matches!(fault.what, FaultSpec::Pause { node } if node == id))
+        self.active().any(|fault| matches!(fault.what, FaultSpec::Pause { node } if node == id))
     }
 
     /// Reports whether the node's disk has no space for a while.
@@ -375,16 +356,12 @@ impl World<'_> {
     /// Reports whether the next flush of the node fails.
     pub(super) fn fails_to_flush(&self, id: NodeId) -> bool {
         self.effects.fails_disks
-            && self
-                .active()
-                .any(|fault| matches!(fault.what, FaultSpec::FailedFlush { node } if node == id))
+            && self.active().any(|fault| matches!(fault.what, FaultSpec::FailedFlush { node } if node == id))
     }
 
     pub(super) fn is_full(&self, id: NodeId) -> bool {
         self.effects.fails_disks
-            && self
-                .active()
-                .any(|fault| matches!(fault.what, FaultSpec::DiskFull { node } if node == id))
+            && self.active().any(|fault| matches!(fault.what, FaultSpec::DiskFull { node } if node == id))
     }
 
     /// Reports whether a majority remains without the node.
@@ -439,14 +416,8 @@ impl World<'_> {
     }
 
     pub(super) fn link_settings(&self, from: NodeId, to: NodeId) -> LinkSettings {
-        let Settings {
-            delay_us, jitter_us, ..
-        } = self.scenario.settings;
-        let mut link = LinkSettings {
-            delay_us,
-            jitter_us,
-            ..LinkSettings::PERFECT
-        };
+        let Settings { delay_us, jitter_us, .. } = self.scenario.settings;
+        let mut link = LinkSettings { delay_us, jitter_us, ..LinkSettings::PERFECT };
         if self.is_healthy(from) && self.is_healthy(to) {
             return link;
         }

@@ -56,17 +56,13 @@ impl World<'_> {
 
     pub(super) fn note_sent_write(&mut self, position: usize) {
         let caller = &self.callers[position];
-        self.sent_writes
-            .extend(caller.key().map(|key| (self.now, caller.number, key)));
+        self.sent_writes.extend(caller.key().map(|key| (self.now, caller.number, key)));
     }
 
     /// Adds calls to the history, and returns their ids in the same order.
     fn add_calls(&mut self, calls: &[OpenCall], number_of_call: impl Fn(u16) -> Option<CallNumber>) -> Vec<CallId> {
-        let mut numbered: Vec<_> = calls
-            .iter()
-            .enumerate()
-            .map(|(position, call)| (number_of_call(call.client), position))
-            .collect();
+        let mut numbered: Vec<_> =
+            calls.iter().enumerate().map(|(position, call)| (number_of_call(call.client), position)).collect();
         numbered.sort_by_key(|(number, _)| (number.is_none(), *number));
         let (history, mut ids) = (&mut self.history_checker.history, vec![CallId(0); calls.len()]);
         for (number, position) in numbered {
@@ -106,9 +102,7 @@ impl World<'_> {
 
     /// Returns the latest unanswered request of a client that fits, with its node and that node's term.
     fn open_request(&self, client: u16, fits: impl Fn(&Request) -> bool) -> Option<(Term, NodeId, RequestId)> {
-        let all = self
-            .nodes()
-            .flat_map(|node| node.open_requests().map(move |open| (node.view(), open)));
+        let all = self.nodes().flat_map(|node| node.open_requests().map(move |open| (node.view(), open)));
         all.filter(|(_, (request, body))| number_of(*request) == client && fits(body))
             .map(|(view, (request, _))| (view.term, view.id, request))
             .max_by_key(|(term, ..)| *term)

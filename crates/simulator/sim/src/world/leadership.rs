@@ -49,13 +49,7 @@ impl World<'_> {
 
     /// Reports whether a running node has uncut links to a majority of running voters for which `is` is true.
     fn reaches_majority(&self, id: NodeId, is: impl Fn(&Node) -> bool) -> bool {
-        let running = |id: NodeId| {
-            self.slots
-                .get(position(id))?
-                .node
-                .as_ref()
-                .filter(|node| !node.is_paused())
-        };
+        let running = |id: NodeId| self.slots.get(position(id))?.node.as_ref().filter(|node| !node.is_paused());
         let is_open = |from, to| from == to || !self.links[link_position(self.slots.len(), from, to)].settings().cut;
         let counts = |other| running(other).is_some_and(&is) && is_open(id, other) && is_open(other, id);
         running(id).is_some_and(|node| match &self.checker {
@@ -68,11 +62,7 @@ impl World<'_> {
     pub(super) fn watch_leader(&mut self, until: Instant) -> Result<(), Violation> {
         let Some(checker) = &self.checker else { return Ok(()) };
         if !self.healed && self.trial.is_none() && until > self.next_sample {
-            let span_us = until
-                .since(self.next_sample)
-                .0
-                .div_ceil(SAMPLE_US)
-                .saturating_mul(SAMPLE_US);
+            let span_us = until.since(self.next_sample).0.div_ceil(SAMPLE_US).saturating_mul(SAMPLE_US);
             let is_led = self.followed_leader().is_some();
             let mut voters = checker.committed_voters().groups.iter().flatten();
             let is_possible = is_led || voters.any(|id| self.reaches_majority(*id, |_| true));
@@ -120,14 +110,9 @@ impl World<'_> {
     /// up. A run without extensions has no deadline, so that old files keep their verdicts.
     pub(super) fn expect_leader(&mut self) {
         let flushed = self.slots.iter().filter_map(|slot| slot.disk.last_done());
-        let over = flushed
-            .chain(self.latest_us.iter().copied().map(Instant))
-            .fold(self.now, Instant::max);
+        let over = flushed.chain(self.latest_us.iter().copied().map(Instant)).fold(self.now, Instant::max);
         let settings = &self.scenario.settings;
-        let tenths = self
-            .nodes()
-            .map(|node| node.view().stretch_tenths)
-            .fold(STRETCH_TENTHS_MIN, u8::max);
+        let tenths = self.nodes().map(|node| node.view().stretch_tenths).fold(STRETCH_TENTHS_MIN, u8::max);
         let timeout_us = settings.timing.election_max.0 * u64::from(tenths) / u64::from(STRETCH_TENTHS_MIN);
         self.leader_due = (settings.features != Features::NONE).then(|| LeaderDue {
             at: over + Duration(ELECTS_WITHIN * timeout_us),

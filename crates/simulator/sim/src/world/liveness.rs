@@ -42,10 +42,7 @@ impl World<'_> {
 
     /// Reports whether the disk of a node completes no flush until the check ends.
     pub(super) fn is_disk_stalled(&self, id: NodeId) -> bool {
-        self.trial.is_some()
-            && self
-                .active()
-                .any(|fault| fault.what == FaultSpec::LateFlush { node: id })
+        self.trial.is_some() && self.active().any(|fault| fault.what == FaultSpec::LateFlush { node: id })
     }
 
     /// Runs the check, and returns the time until the commit. Returns `None` if Raft promises none. Call [`World::heal`] after this.
@@ -92,12 +89,8 @@ impl World<'_> {
 
     /// Draws voters with their data that are a majority of every configuration in force, and mostly no more than that.
     fn draw_healthy_set(&self) -> Option<HealthySet> {
-        let is_voter = |id: &NodeId| {
-            self.checker
-                .iter()
-                .flat_map(Checker::groups_in_force)
-                .any(|group| group.contains(id))
-        };
+        let is_voter =
+            |id: &NodeId| self.checker.iter().flat_map(Checker::groups_in_force).any(|group| group.contains(id));
         let mut nodes = self.ids();
         nodes.retain(|id| is_voter(id) && !self.lacks_data(*id));
         if nodes.is_empty() || !self.is_majority_everywhere(&nodes) {
@@ -118,9 +111,7 @@ impl World<'_> {
 
     fn is_majority_everywhere(&self, nodes: &[NodeId]) -> bool {
         let is_majority = |group: &Vec<NodeId>| 2 * group.iter().filter(|id| nodes.contains(id)).count() > group.len();
-        self.checker
-            .as_ref()
-            .is_some_and(|checker| checker.groups_in_force().all(is_majority))
+        self.checker.as_ref().is_some_and(|checker| checker.groups_in_force().all(is_majority))
     }
 
     /// Starts the check. Returns when the set is healthy.
@@ -130,20 +121,9 @@ impl World<'_> {
         let arrived = links.map(|(from, to)| Instant(self.latest_us[link_position(self.slots.len(), from, to)]));
         let since = flushed.chain(arrived).fold(self.now, Instant::max);
         self.coverage.close();
-        self.trial = Some(Box::new(Trial {
-            healthy,
-            since,
-            asked: Vec::new(),
-            committed_at: None,
-        }));
-        self.report(|| RunEventKind::FaultBegan {
-            fault: healthy.fault_number(),
-            text: healthy.to_string(),
-        });
-        let ending: Vec<_> = self
-            .active
-            .extract_if(.., |(_, fault)| ends_for(healthy, fault.what))
-            .collect();
+        self.trial = Some(Box::new(Trial { healthy, since, asked: Vec::new(), committed_at: None }));
+        self.report(|| RunEventKind::FaultBegan { fault: healthy.fault_number(), text: healthy.to_string() });
+        let ending: Vec<_> = self.active.extract_if(.., |(_, fault)| ends_for(healthy, fault.what)).collect();
         self.update_effects();
         for (number, fault) in ending {
             self.fault_ends(number, fault.what)?;

@@ -22,27 +22,11 @@ impl World<'_> {
     /// Sends the request of a fault to every node that considers itself leader, until one has answered or the fault
     /// ends. The requests of several faults overlap.
     pub(super) fn ask_leaders(&mut self, fault: usize) {
-        let body = match self
-            .active
-            .iter()
-            .find(|(active, _)| *active == fault)
-            .map(|(_, active)| active.what)
-        {
+        let body = match self.active.iter().find(|(active, _)| *active == fault).map(|(_, active)| active.what) {
             Some(FaultSpec::Transfer { to }) => AdminRequest::TransferLeadership(to),
-            Some(FaultSpec::ChangeMembers {
-                voters,
-                learners,
-                removed,
-            }) => {
-                let sets = [
-                    (voters, Standing::Voter),
-                    (learners, Standing::Learner),
-                    (removed, Standing::Outside),
-                ];
-                change(
-                    sets.into_iter()
-                        .flat_map(|(set, goal)| nodes_in(set).map(move |id| (id, goal))),
-                )
+            Some(FaultSpec::ChangeMembers { voters, learners, removed }) => {
+                let sets = [(voters, Standing::Voter), (learners, Standing::Learner), (removed, Standing::Outside)];
+                change(sets.into_iter().flat_map(|(set, goal)| nodes_in(set).map(move |id| (id, goal))))
             }
             _ => return,
         };
@@ -94,18 +78,14 @@ impl World<'_> {
 
     /// Reports whether a node has lost its data, and has not caught up.
     pub(super) fn lacks_data(&self, id: NodeId) -> bool {
-        self.slots
-            .get(position(id))
-            .is_none_or(|slot| slot.is_gone() || slot.lacks_until.is_some())
+        self.slots.get(position(id)).is_none_or(|slot| slot.is_gone() || slot.lacks_until.is_some())
     }
 
     /// Reports whether every configuration that is in force, or can come in force, has a working majority without these
     /// nodes. Short faults do not count.
     pub(super) fn works_without(&self, nodes: &[NodeId]) -> bool {
         let long = self.active().filter(|fault| fault.lasts.0 > SHORT_US_MAX);
-        let unwell: Vec<NodeId> = long
-            .filter_map(|fault| fault.what.disables().first().copied())
-            .collect();
+        let unwell: Vec<NodeId> = long.filter_map(|fault| fault.what.disables().first().copied()).collect();
         let works = |id: &&NodeId| !nodes.contains(id) && !unwell.contains(id) && !self.lacks_data(**id);
         let mut groups = self.checker.iter().flat_map(Checker::open_groups);
         groups.all(|group| group.iter().filter(works).count() * 2 > group.len())
@@ -116,9 +96,7 @@ impl World<'_> {
     pub(super) fn bearable(&self, what: FaultSpec, lasts: Duration) -> Duration {
         let has_changed = self.checker.as_ref().is_some_and(Checker::has_seen_changes)
             || self.slots.iter().any(|slot| slot.lacks_until.is_some())
-            || self
-                .active()
-                .any(|fault| matches!(fault.what, FaultSpec::NewIdentity { .. }));
+            || self.active().any(|fault| matches!(fault.what, FaultSpec::NewIdentity { .. }));
         let disabled = what.disables();
         if has_changed && !disabled.is_empty() && !disabled.iter().any(|id| self.works_without(&[*id])) {
             return lasts.min(Duration(SHORT_US_MAX));
@@ -128,9 +106,7 @@ impl World<'_> {
 
     /// Returns a node that can join.
     pub(super) fn spare(&self) -> Option<NodeId> {
-        self.ids()
-            .into_iter()
-            .find(|id| !self.told_members.contains(id) && !self.lacks_data(*id))
+        self.ids().into_iter().find(|id| !self.told_members.contains(id) && !self.lacks_data(*id))
     }
 
     /// Asks the leader to replace a lost member by a spare node.
@@ -149,10 +125,8 @@ impl World<'_> {
         };
         let is_lost = |id: &NodeId| self.slots.get(position(*id)).is_none_or(|slot| slot.lost);
         let (lost, alive): (Vec<NodeId>, Vec<NodeId>) = leader.configuration.next_voters().partition(is_lost);
-        let waits = lost.len() >= alive.len()
-            || lost
-                .iter()
-                .any(|id| leader.configuration.standing(*id) == Standing::Learner);
+        let waits =
+            lost.len() >= alive.len() || lost.iter().any(|id| leader.configuration.standing(*id) == Standing::Learner);
         if waits && !lost.is_empty() && self.admin.waiting().next().is_none() {
             let stays = alive.is_empty().then_some((leader.id, Standing::Voter));
             self.submit_admin(change(lost.into_iter().map(|id| (id, Standing::Outside)).chain(stays)));
@@ -161,8 +135,5 @@ impl World<'_> {
 }
 
 fn change(goals: impl IntoIterator<Item = (NodeId, Standing)>) -> AdminRequest {
-    AdminRequest::ChangeMembers(Change {
-        goals: goals.into_iter().collect(),
-        addresses: Vec::new(),
-    })
+    AdminRequest::ChangeMembers(Change { goals: goals.into_iter().collect(), addresses: Vec::new() })
 }

@@ -37,10 +37,7 @@ impl HeldFrames {
         let sent = self.sent.entry((from, to)).or_default();
         let arrival = self.arrivals.get(&(from, to, sent.len() as u32));
         sent.push(bytes);
-        arrival.map_or(Fate::Lost, |at| Fate::Arrives {
-            at_us: at.0,
-            again_at_us: None,
-        })
+        arrival.map_or(Fate::Lost, |at| Fate::Arrives { at_us: at.0, again_at_us: None })
     }
 }
 
@@ -115,10 +112,7 @@ impl World<'_> {
             && let Ok(mut envelope) = codec::decode_envelope(&bytes)
             && let Message::AppendEntries(append) = &mut envelope.frame
         {
-            let count = last
-                .0
-                .saturating_sub(append.prev_log_index.0)
-                .min(append.entries.len() as u64);
+            let count = last.0.saturating_sub(append.prev_log_index.0).min(append.entries.len() as u64);
             append.entries.truncate(count as usize);
             bytes = codec::encode(&envelope);
             self.note_once("part", format!("{to} gets an append only up to entry {last}"));
@@ -180,15 +174,10 @@ impl World<'_> {
                     0 => (id, Standing::Outside),
                     _ => (id, Standing::Voter),
                 };
-                let change = Change {
-                    goals: self.ids().into_iter().map(goal).collect(),
-                    addresses: Vec::new(),
-                };
+                let change = Change { goals: self.ids().into_iter().map(goal).collect(), addresses: Vec::new() };
                 self.request_now(node, AdminRequest::ChangeMembers(change)).map(drop)
             }
-            Move::Transfer(node, to) => self
-                .request_now(node, AdminRequest::TransferLeadership(Some(to)))
-                .map(drop),
+            Move::Transfer(node, to) => self.request_now(node, AdminRequest::TransferLeadership(Some(to))).map(drop),
             Move::Change(node, other, goal) => {
                 let request = AdminRequest::ChangeMembers(Change::of(other, goal));
                 self.request_now(node, request).map(drop)

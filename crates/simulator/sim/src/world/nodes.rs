@@ -38,13 +38,8 @@ impl World<'_> {
         let (mut node, recovery) = match booted {
             Ok(booted) => booted,
             Err(error) => {
-                let is_of_another_epoch = matches!(
-                    &error,
-                    BootError::Log(Damage {
-                        what: Flaw::OtherEpoch { .. },
-                        ..
-                    })
-                );
+                let is_of_another_epoch =
+                    matches!(&error, BootError::Log(Damage { what: Flaw::OtherEpoch { .. }, .. }));
                 if is_of_another_epoch && self.slots[position].restored_disk.is_some() {
                     self.outbox = Some(outbox);
                     self.use_restored_disk(position);
@@ -62,10 +57,7 @@ impl World<'_> {
                 return Ok(());
             }
         };
-        let files = self
-            .segments
-            .as_ref()
-            .map(|_| self.slots[position].disk.files().map(<[u8]>::to_vec));
+        let files = self.segments.as_ref().map(|_| self.slots[position].disk.files().map(<[u8]>::to_vec));
         let disk = &mut self.slots[position].disk;
         if disk.boot(outbox.open_disk.as_ref(), &outbox.disk).is_err() {
             // Its disk fails at once. The node starts when the fault is over.
@@ -101,11 +93,8 @@ impl World<'_> {
         node.take_events(&mut self.node_events);
         self.report_events(id);
         if let Some(checker) = &mut self.checker {
-            let checked = if is_cut {
-                checker.booted_after_cut(self.now, &node)
-            } else {
-                checker.booted(self.now, &node)
-            };
+            let checked =
+                if is_cut { checker.booted_after_cut(self.now, &node) } else { checker.booted(self.now, &node) };
             let checked = checked.map(|()| self.step_checker.started(self.now, checker, &node));
             self.end_or_go_on(checked)?;
         }
@@ -190,13 +179,7 @@ impl World<'_> {
             let checked = checker.flushed(self.now, id, flush.write);
             self.end_or_go_on(checked)?;
         }
-        self.input(
-            position,
-            NodeInput::Synced {
-                write: flush.write,
-                wall_us: 0,
-            },
-        )
+        self.input(position, NodeInput::Synced { write: flush.write, wall_us: 0 })
     }
 
     /// Gives a node an input, and carries out what it asks for. Does nothing if the node does not run.
@@ -246,8 +229,7 @@ impl World<'_> {
         if let Err(violation) = checker.check_step(self.now, &view, &self.node_events, wrote) {
             return self.end_or_go_on(Err(violation));
         }
-        self.step_checker
-            .stepped(self.now, checker, (node, &view), &self.node_events);
+        self.step_checker.stepped(self.now, checker, (node, &view), &self.node_events);
         for (_, reported) in &self.node_events {
             if let NodeEvent::Raft(event) = reported {
                 self.coverage.note_event(slot.id, node.options(), event);
@@ -267,8 +249,7 @@ impl World<'_> {
         let Some(node) = &self.slots[position].node else { return };
         let (took, shortest) = (node.write_takes(self.now), self.scenario.settings.timing.election_min);
         let (id, members) = (self.slots[position].id, self.slots.len());
-        self.slow_disks
-            .set(self.now, members, id, (took >= shortest).then_some(took));
+        self.slow_disks.set(self.now, members, id, (took >= shortest).then_some(took));
     }
 
     fn collect_commits(&mut self) {
@@ -314,14 +295,7 @@ impl World<'_> {
             if request == PROBE {
                 self.probe_answered(id, reply);
             } else if let Some(at) = self.client_way() {
-                self.schedule(
-                    at,
-                    Event::Reply {
-                        from: id,
-                        request,
-                        reply,
-                    },
-                );
+                self.schedule(at, Event::Reply { from: id, request, reply });
             }
         }
         if let Some(term) = outbox.leading
@@ -330,14 +304,7 @@ impl World<'_> {
             // Some clients do not learn of the new leader. They keep asking the old one until they find out.
             let is_told = self.scenario.settings.clients_are_told;
             let heard_by = if is_told { u64::MAX } else { self.random.next_u64() };
-            self.schedule(
-                at,
-                Event::Leading {
-                    node: id,
-                    term,
-                    heard_by,
-                },
-            );
+            self.schedule(at, Event::Leading { node: id, term, heard_by });
         }
         if let Some(write) = outbox.sync {
             let done_at = self.flush_time(id);
@@ -448,20 +415,13 @@ impl World<'_> {
         let leaders: Vec<OldFrame> = self.old_frames.iter().filter(is_of_earlier_lead).cloned().collect();
         for number in 0..count {
             let (which, when) = (self.random.next_u64(), self.random.next_u64());
-            let among = if number % 2 == 0 && !leaders.is_empty() {
-                &leaders
-            } else {
-                &self.old_frames
-            };
+            let among = if number % 2 == 0 && !leaders.is_empty() { &leaders } else { &self.old_frames };
             let Some(position) = which.checked_rem(among.len() as u64) else {
                 return;
             };
             let (from, to, bytes) = among[position as usize].clone();
             let by = Some(FaultKind::OldMessages);
-            self.schedule(
-                self.now + Duration(when % (1 + lasts.0)),
-                Event::Frame { from, to, bytes, by },
-            );
+            self.schedule(self.now + Duration(when % (1 + lasts.0)), Event::Frame { from, to, bytes, by });
         }
     }
 }

@@ -44,11 +44,7 @@ impl World<'_> {
     pub(super) fn record_segment(&mut self, position: usize, segment: TapeSegment) {
         let slot = &self.slots[position];
         if let Some(segments) = &mut self.segments {
-            segments.push(NodeSegment {
-                node: slot.id,
-                boot: slot.boot,
-                segment,
-            });
+            segments.push(NodeSegment { node: slot.id, boot: slot.boot, segment });
         }
     }
 
@@ -73,21 +69,12 @@ impl World<'_> {
             self.edit(&mut node, &mut NodeOutbox::default());
             node.save()
         });
-        self.record_segment(
-            position,
-            TapeSegment::Down {
-                at: self.now,
-                starts_as,
-            },
-        );
+        self.record_segment(position, TapeSegment::Down { at: self.now, starts_as });
     }
 
     pub(super) fn report(&mut self, what: impl FnOnce() -> RunEventKind) {
         if let Some(reported) = &mut self.reported {
-            reported.push(RunEvent {
-                at: self.now,
-                what: what(),
-            });
+            reported.push(RunEvent { at: self.now, what: what() });
         }
     }
 
@@ -123,10 +110,7 @@ impl World<'_> {
         let mut fates = self.fates.drain(..);
         for (at, event) in &mut self.node_events {
             if let NodeEvent::Sent { fate, .. } = event
-                && let Fate::Arrives {
-                    at_us: due_us,
-                    again_at_us,
-                } = *fate
+                && let Fate::Arrives { at_us: due_us, again_at_us } = *fate
             {
                 *fate = fates.next().unwrap_or(Fate::Lost);
                 // The node's own link can delay it, too.
@@ -136,13 +120,7 @@ impl World<'_> {
                 // A message that the node's own link duplicated was sent twice.
                 again_at_us.and_then(|_| fates.next());
             }
-            reported.push(RunEvent {
-                at: *at,
-                what: RunEventKind::Reported {
-                    node,
-                    event: event.clone(),
-                },
-            });
+            reported.push(RunEvent { at: *at, what: RunEventKind::Reported { node, event: event.clone() } });
         }
         let running = self.slots.iter().filter(|slot| self.reports_states && slot.id == node);
         for view in running.flat_map(|slot| &slot.node).map(Node::view) {
@@ -152,10 +130,7 @@ impl World<'_> {
                 leads: view.role == Role::Leader,
                 last_index: view.last_index(),
             };
-            reported.push(RunEvent {
-                at: self.now,
-                what: RunEventKind::State { node, state },
-            });
+            reported.push(RunEvent { at: self.now, what: RunEventKind::State { node, state } });
         }
     }
 }

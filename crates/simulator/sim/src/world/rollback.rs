@@ -61,9 +61,7 @@ impl World<'_> {
             slots: slots.collect(),
             checker: self.checker.clone(),
             conflicts: self.conflicts.clone(),
-            history_checker: self
-                .history_checker
-                .clone_into_spare(std::mem::take(&mut self.spare_calls)),
+            history_checker: self.history_checker.clone_into_spare(std::mem::take(&mut self.spare_calls)),
         }));
     }
 
@@ -75,12 +73,7 @@ impl World<'_> {
         let Some(checkpoint) = self.checkpoint.take_if(|checkpoint| checkpoint.fault == fault) else {
             return Ok(());
         };
-        let FaultSpec::GoBack {
-            boots,
-            stays_behind,
-            clients_go_on,
-        } = what
-        else {
+        let FaultSpec::GoBack { boots, stays_behind, clients_go_on } = what else {
             return Ok(());
         };
         for position in 0..self.slots.len() {
@@ -93,13 +86,7 @@ impl World<'_> {
         }
         self.trace.word(self.epoch.0);
         self.coverage.note(FaultKind::GoBack);
-        let Checkpoint {
-            slots,
-            checker,
-            conflicts,
-            history_checker,
-            ..
-        } = *checkpoint;
+        let Checkpoint { slots, checker, conflicts, history_checker, .. } = *checkpoint;
         (self.checker, self.conflicts) = (checker, conflicts);
         self.cancel_admin();
         // Nodes that were added since then had no data.
@@ -110,12 +97,8 @@ impl World<'_> {
         self.history_checker.history.restore_after(&mut undone.history);
         self.spare_calls = undone.into_spare();
         // Connections between clients and nodes are closed with the epoch, so their messages are dropped.
-        let is_of_clients = |event: &Event| {
-            matches!(
-                event,
-                Event::Request { .. } | Event::Reply { .. } | Event::Leading { .. }
-            )
-        };
+        let is_of_clients =
+            |event: &Event| matches!(event, Event::Request { .. } | Event::Reply { .. } | Event::Leading { .. });
         self.scheduled.retain(|event| !is_of_clients(event));
         // Clients come first, because a node that starts or fails makes them act.
         self.roll_back_clients(clients_go_on);
@@ -181,13 +164,7 @@ impl World<'_> {
         if self.segments.is_some() {
             self.record_state(position);
         }
-        self.report_node(|| RunEventKind::Started {
-            node: id,
-            boot,
-            recovery,
-            role,
-            membership,
-        });
+        self.report_node(|| RunEventKind::Started { node: id, boot, recovery, role, membership });
         if self.scenario.settings.clients_are_told {
             for client in 0..self.callers.len() {
                 self.callers[client].client.node_up(self.now, id);
@@ -204,10 +181,7 @@ impl World<'_> {
     /// Returns a disk of the present epoch with the same log.
     fn in_present_epoch(&self, id: NodeId, disk: SimulatedDisk, epoch: Epoch) -> SimulatedDisk {
         let mut outbox = NodeOutbox::default();
-        let config = NodeConfig {
-            epoch,
-            ..self.config(id, 0)
-        };
+        let config = NodeConfig { epoch, ..self.config(id, 0) };
         match Node::boot(config, disk.files(), self.now, &mut outbox) {
             Ok((mut node, _)) => {
                 node.set_epoch(self.epoch);
@@ -239,12 +213,7 @@ impl World<'_> {
             }
         }
         let waits = |call| self.callers.iter().any(|caller| caller.call() == Some(call));
-        let given_up: Vec<_> = self
-            .history_checker
-            .history
-            .awaited()
-            .filter(|call| !waits(*call))
-            .collect();
+        let given_up: Vec<_> = self.history_checker.history.awaited().filter(|call| !waits(*call)).collect();
         for call in given_up {
             self.history_checker.history.give_up(call, self.now);
         }

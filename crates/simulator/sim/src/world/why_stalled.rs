@@ -49,21 +49,13 @@ impl World<'_> {
         let all_are_slow = flush_us.0 >= shortest.0;
         let takes = |slot: &NodeSlot| {
             let under_way = slot.disk.longest_under_way();
-            if all_are_slow {
-                under_way.max(Duration(flush_us.1))
-            } else {
-                under_way
-            }
+            if all_are_slow { under_way.max(Duration(flush_us.1)) } else { under_way }
         };
         let alive = || self.slots.iter().filter(|slot| !slot.lost);
         let slow = alive().filter(|slot| takes(slot) >= shortest).count();
         let longest = alive().map(takes).max().unwrap_or_default();
         let (members, quick) = (self.slots.len(), alive().count() - slow);
-        let some = if slow == members {
-            "all".to_owned()
-        } else {
-            format!("{slow} of {members}")
-        };
+        let some = if slow == members { "all".to_owned() } else { format!("{slow} of {members}") };
         (slow > 0 && quick <= members / 2).then(|| {
             format!(
                 "the disks of {some} nodes are slower than the timers: a flush takes up to {:.0} ms, and the shortest election \
@@ -98,10 +90,7 @@ mod tests {
         let slow = |node| Fault {
             at: Instant(1_000_000),
             lasts: Duration::from_millis(1_000),
-            what: FaultSpec::OutlastingFlush {
-                node: NodeId(node),
-                us: 900_000,
-            },
+            what: FaultSpec::OutlastingFlush { node: NodeId(node), us: 900_000 },
         };
         for nodes in [1, 2] {
             scenario.faults = (1..=nodes).map(slow).collect();
@@ -111,9 +100,7 @@ mod tests {
             world.run_until(Instant(1_500_000), |_| false).unwrap();
             assert_eq!(world.why_stalled().is_some(), nodes == 2, "{nodes} of 3");
             world.run_until(Instant(5_000_000), |_| false).unwrap();
-            let seen = world
-                .slow_disks
-                .seen(world.now, 3, scenario.settings.timing.election_min);
+            let seen = world.slow_disks.seen(world.now, 3, scenario.settings.timing.election_min);
             assert_eq!(seen.is_some(), nodes == 2);
             assert_eq!(world.why_stalled(), None);
         }

@@ -44,13 +44,7 @@ impl World<'_> {
         }
         let slot = &mut self.slots[position];
         (slot.disk, slot.restored_disk) = (SimulatedDisk::new(&slot.config.raft.rules), None);
-        self.record_segment(
-            position,
-            TapeSegment::Down {
-                at: self.now,
-                starts_as: None,
-            },
-        );
+        self.record_segment(position, TapeSegment::Down { at: self.now, starts_as: None });
         Ok(())
     }
 
@@ -76,11 +70,7 @@ impl World<'_> {
         if self.scenario.settings.wipes == Wipes::Harmless {
             return None;
         }
-        let is_wiped = |id: &NodeId| {
-            self.slots
-                .get(position(*id))
-                .is_some_and(|slot| slot.lacks_until.is_some())
-        };
+        let is_wiped = |id: &NodeId| self.slots.get(position(*id)).is_some_and(|slot| slot.lacks_until.is_some());
         let mut groups = self.checker.iter().flat_map(Checker::groups_in_force);
         groups.find_map(|group| {
             let (kept, voters) = (group.iter().filter(|id| !self.lacks_data(**id)).count(), group.len());

@@ -16,21 +16,11 @@ type Found<'a> = (HardState, LogIndex, &'a [Entry<Command>]);
 
 fn found(node: &Node) -> Found<'_> {
     let view = node.view();
-    let hard_state = HardState {
-        term: view.term,
-        voted_for: view.voted_for,
-    };
+    let hard_state = HardState { term: view.term, voted_for: view.voted_for };
     (hard_state, view.snapshot_index(), view.log)
 }
 
-const NOTHING: Found<'static> = (
-    HardState {
-        term: Term(0),
-        voted_for: None,
-    },
-    LogIndex::ZERO,
-    &[],
-);
+const NOTHING: Found<'static> = (HardState { term: Term(0), voted_for: None }, LogIndex::ZERO, &[]);
 
 fn calm(seconds: u32) -> Scenario {
     Scenario::drawn(11, without_faults(5, seconds, 100))
@@ -40,9 +30,7 @@ fn calm(seconds: u32) -> Scenario {
 fn record(scenario: &Scenario, is_recorded: impl Fn(&TapeSegment) -> bool) -> (Tape, Vec<NodeSegment>) {
     let mut world = World::new(scenario).unwrap();
     world.record_inputs();
-    world
-        .run_until(Instant(scenario.settings.duration.0), |_| false)
-        .unwrap();
+    world.run_until(Instant(scenario.settings.duration.0), |_| false).unwrap();
     let mut segments = world.take_segments();
     segments.retain(|told| is_recorded(&told.segment));
     let mut tape = tape_with(&members(scenario.settings.nodes), segments.clone());
@@ -54,20 +42,13 @@ fn record(scenario: &Scenario, is_recorded: impl Fn(&TapeSegment) -> bool) -> (T
 fn boots(segments: &[NodeSegment]) -> Vec<(NodeId, u32, Instant, Instant)> {
     let mut boots = Vec::new();
     for (position, told) in segments.iter().enumerate() {
-        let TapeSegment::Began {
-            origin: Origin::Disk { .. },
-            at,
-        } = told.segment
-        else {
+        let TapeSegment::Began { origin: Origin::Disk { .. }, at } = told.segment else {
             continue;
         };
-        let ended = segments[..position]
-            .iter()
-            .rev()
-            .find_map(|before| match before.segment {
-                TapeSegment::Ended { at } if before.node == told.node => Some(at),
-                _ => None,
-            });
+        let ended = segments[..position].iter().rev().find_map(|before| match before.segment {
+            TapeSegment::Ended { at } if before.node == told.node => Some(at),
+            _ => None,
+        });
         boots.extend(ended.map(|ended| (told.node, told.boot, ended, at)));
     }
     boots
@@ -135,10 +116,7 @@ impl Branch {
 }
 
 fn cut(from: NodeId, to: NodeId) -> UserAction {
-    let settings = LinkSettings {
-        cut: true,
-        ..LinkSettings::default()
-    };
+    let settings = LinkSettings { cut: true, ..LinkSettings::default() };
     UserAction::SetLink { from, to, settings }
 }
 
@@ -160,11 +138,7 @@ fn a_member_that_was_wiped_starts_with_nothing_in_a_branch_of_the_branch() {
         assert_eq!(found(&forgot).0, found(&promised).0);
         assert!(forgot.view().last_index() >= promised.view().last_index());
     }
-    other.act(
-        members(5)[1..]
-            .iter()
-            .flat_map(|peer| [cut(one, *peer), cut(*peer, one)]),
-    );
+    other.act(members(5)[1..].iter().flat_map(|peer| [cut(one, *peer), cut(*peer, one)]));
     other.act([UserAction::Start(wiped)]);
     assert_eq!(found(&other.booted(wiped)), NOTHING);
     other.run_for(3_000);
@@ -209,10 +183,7 @@ fn a_crash_loses_unflushed_data_also_in_a_branch() {
     let crash = |number: u64| Fault {
         at: Instant(1_000_000 + number * 230_000),
         lasts: Duration::from_millis(200),
-        what: FaultSpec::Crash {
-            node: NodeId(1 + (number % 5) as u8),
-            tail: UnflushedTail::Lost,
-        },
+        what: FaultSpec::Crash { node: NodeId(1 + (number % 5) as u8), tail: UnflushedTail::Lost },
     };
     scenario.faults = (0..30).map(crash).collect();
     let (tape, segments) = record(&scenario, |segment| !matches!(segment, TapeSegment::Down { .. }));
@@ -224,17 +195,11 @@ fn a_crash_loses_unflushed_data_also_in_a_branch() {
         let node = nodes.filter(|(of, _)| *of == id).find_map(|(_, node)| node).unwrap();
         lost += usize::from(node.view().last_index() > next.view().last_index());
         for at in [just_before, ended] {
-            assert!(
-                found(&tape.disk(id, at).unwrap().starts_as) == found(&next),
-                "{id} at {at}"
-            );
+            assert!(found(&tape.disk(id, at).unwrap().starts_as) == found(&next), "{id} at {at}");
         }
         let mut branch = Branch::of(&tape, just_before);
         branch.act([UserAction::Crash(id)]);
-        assert!(
-            found(&branch.disk(id)) == found(&next),
-            "{id} in a branch at {just_before}"
-        );
+        assert!(found(&branch.disk(id)) == found(&next), "{id} in a branch at {just_before}");
         let mut other = branch.branch();
         assert!(found(&other.disk(id)) == found(&next), "{id} in a branch of it");
         other.act([UserAction::Start(id)]);
@@ -257,12 +222,7 @@ fn a_restarted_member_has_the_links_and_timers_of_the_present() {
         ..Timing::default()
     };
     branch.act([UserAction::Crash(one), UserAction::Crash(three)]);
-    branch.act([
-        cut(one, two),
-        cut(two, one),
-        cut(three, one),
-        UserAction::SetTiming(timing),
-    ]);
+    branch.act([cut(one, two), cut(two, one), cut(three, one), UserAction::SetTiming(timing)]);
     branch.run_for(100);
     for mut branch in [branch.branch(), branch.branch().branch()] {
         branch.act([UserAction::Start(one)]);
@@ -296,9 +256,6 @@ fn a_part_of_a_tape_has_the_disks_of_members_that_are_down() {
         let [whole, part] = [&branch.checked_run.tape, &part].map(|tape| tape.disk(id, until).unwrap());
         assert!(found(&whole.starts_as) == found(&part.starts_as), "{id}");
         let promised = [whole, part].map(|disk| disk.into_promised());
-        assert!(
-            found(&promised[0]).2.len() > 10 && found(&promised[0]) == found(&promised[1]),
-            "{id}"
-        );
+        assert!(found(&promised[0]).2.len() > 10 && found(&promised[0]) == found(&promised[1]), "{id}");
     }
 }

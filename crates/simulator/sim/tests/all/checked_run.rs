@@ -10,11 +10,7 @@ use trace::{RunEvent, RunEventKind, UserAction};
 
 fn scenario(seed: u64, seconds: u32, faults: bool) -> Scenario {
     let options = ScenarioOptions {
-        faults: Some(if faults {
-            FaultKinds::all()
-        } else {
-            [].into_iter().collect()
-        }),
+        faults: Some(if faults { FaultKinds::all() } else { [].into_iter().collect() }),
         every_fault: faults,
         ..sized(5, seconds, 100)
     };
@@ -74,17 +70,12 @@ fn any_instant_of_a_run_can_be_rebuilt() {
         let (from, until) = (Instant(7_000_000), Instant(9_000_000));
         let mut part = Tape::new(&members(5), TAPE_BYTES_MAX);
         for NodeSegment { node, boot, segment } in run.tape.segments(from, until) {
-            part.add_encoded_segment(node, boot, &node::codec::encode(&segment))
-                .unwrap();
+            part.add_encoded_segment(node, boot, &node::codec::encode(&segment)).unwrap();
         }
         part.start_known_members(&mut Vec::new());
         while part.replay_next(&mut Vec::new()).is_some() {}
         for at in [7_000_001, 7_700_000, 8_999_999].map(Instant) {
-            assert_eq!(
-                part.cluster_at(at).hash(),
-                run.tape.cluster_at(at).hash(),
-                "seed {seed} at {at}"
-            );
+            assert_eq!(part.cluster_at(at).hash(), run.tape.cluster_at(at).hash(), "seed {seed} at {at}");
         }
     }
 }
@@ -104,11 +95,7 @@ fn a_tape_keeps_to_its_limit() {
             continue;
         }
         let moment = run.tape.cluster_at(*at);
-        let again: Vec<_> = moment
-            .nodes
-            .iter()
-            .map(|(_, node)| node.as_ref().map(node::Node::save))
-            .collect();
+        let again: Vec<_> = moment.nodes.iter().map(|(_, node)| node.as_ref().map(node::Node::save)).collect();
         assert!(again == *nodes, "at {at}");
         after += 1;
     }
@@ -189,23 +176,14 @@ fn a_member_that_was_down_boots_with_the_links_as_they_are() {
         let settings = netem::LinkSettings { cut, ..links };
         UserAction::SetLink { from, to, settings }
     };
-    for act in [
-        cut(other, true),
-        UserAction::Crash(from),
-        cut(to, true),
-        cut(other, false),
-        UserAction::Start(from),
-    ] {
+    for act in [cut(other, true), UserAction::Crash(from), cut(to, true), cut(other, false), UserAction::Start(from)] {
         branch.act(&act).unwrap();
     }
     branch.run_until(at + Duration::from_millis(500), |_| false).unwrap();
     let mut checked_run = CheckedRun::new(&members, TAPE_BYTES_MAX);
     record(&mut branch, &mut checked_run, &mut Vec::new());
     let moment = checked_run.tape.cluster_at(checked_run.tape.reached());
-    let node = moment
-        .nodes
-        .iter()
-        .find_map(|(id, node)| node.as_ref().filter(|_| *id == from));
+    let node = moment.nodes.iter().find_map(|(id, node)| node.as_ref().filter(|_| *id == from));
     assert_eq!(node.unwrap().cut_outbound(), [to]);
 }
 
@@ -261,11 +239,7 @@ fn a_run_is_recorded_beyond_its_rollback() {
     assert_eq!(outcome.violation, None);
     assert!(last >= Instant(scenario.settings.duration.0), "recorded up to {last}");
     assert!(started >= 6, "{started} starts");
-    let epochs = tape
-        .cluster_at(last)
-        .nodes
-        .into_iter()
-        .filter_map(|(_, node)| Some(node?.epoch()));
+    let epochs = tape.cluster_at(last).nodes.into_iter().filter_map(|(_, node)| Some(node?.epoch()));
     assert!(epochs.min().unwrap() > node::Epoch::default());
 }
 
@@ -278,11 +252,7 @@ fn a_node_that_continues_from_a_state_keeps_its_role() {
     world.run_until(Instant(3_000_000), |_| false).unwrap();
     world.record_inputs();
     let leads = |node: &&node::Node| node.view().role == Role::Leader;
-    let (leader, term) = world
-        .nodes()
-        .find(leads)
-        .map(|node| (node.view().id, node.view().term))
-        .unwrap();
+    let (leader, term) = world.nodes().find(leads).map(|node| (node.view().id, node.view().term)).unwrap();
     world.run_until(Instant(3_500_000), |_| false).unwrap();
     let mut checked_run = CheckedRun::new(&members(5), TAPE_BYTES_MAX);
     add_segments(&mut checked_run, world.take_segments());
@@ -291,9 +261,7 @@ fn a_node_that_continues_from_a_state_keeps_its_role() {
     checked_run.start_known_members(&mut see);
     while checked_run.replay_next(&mut see) {}
     let began = all.iter().filter_map(|event| match &event.what {
-        RunEventKind::Started {
-            node, role, recovery, ..
-        } => Some((*node, *role, recovery.hard_state.term)),
+        RunEventKind::Started { node, role, recovery, .. } => Some((*node, *role, recovery.hard_state.term)),
         _ => None,
     });
     let lead: Vec<_> = began.filter(|(_, role, _)| *role == Role::Leader).collect();

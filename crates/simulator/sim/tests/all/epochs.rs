@@ -75,9 +75,7 @@ impl Epoch {
     /// Carries out some operations, and checks the run.
     fn carry_out(&mut self, operations: &[&str]) {
         for operation in operations {
-            self.branch
-                .act(&UserAction::Submit(operation.parse().unwrap()))
-                .unwrap();
+            self.branch.act(&UserAction::Submit(operation.parse().unwrap())).unwrap();
             self.run_for(800);
         }
         add_segments(&mut self.checked_run, self.branch.take_segments());
@@ -93,8 +91,7 @@ impl Epoch {
         let at = self.branch.now();
         let pop = "pop 1".parse().unwrap();
         self.checked_run.add_client_event(at, 9_000, ClientEvent::Invoked(pop));
-        self.checked_run
-            .add_client_event(at, 9_000, ClientEvent::Returned(Ok(Answer::Item(item))));
+        self.checked_run.add_client_event(at, 9_000, ClientEvent::Returned(Ok(Answer::Item(item))));
         self.run_for(1_500);
         add_segments(&mut self.checked_run, self.branch.take_segments());
         while self.checked_run.replay_next(&mut |_| ()) {}
@@ -122,10 +119,7 @@ fn answers_before_and_after_a_rollback_are_judged_together() {
     assert_eq!(epoch.broken(), None);
     let judged = epoch.checked_run.report().judged;
     // Of the calls in the last half second, only those count that the log of these members has.
-    assert!(
-        (before - 60 + 5..=before + 5).contains(&judged),
-        "{judged} were judged, of {before} before and 5 after"
-    );
+    assert!((before - 60 + 5..=before + 5).contains(&judged), "{judged} were judged, of {before} before and 5 after");
 }
 
 #[test]
@@ -164,16 +158,11 @@ fn members_that_start_with_less_than_the_history_in_force_violate_a_guarantee() 
     checked_run.continue_from(&live, BACK_TO, &nodes.iter().collect::<Vec<_>>());
     for (node, id) in members_at(&live, Instant(2_000_000)).iter().zip(members()) {
         let origin = Origin::State(node.save());
-        checked_run
-            .add_segment(id, 2, TapeSegment::Began { origin, at: BACK_TO })
-            .unwrap();
+        checked_run.add_segment(id, 2, TapeSegment::Began { origin, at: BACK_TO }).unwrap();
     }
     while checked_run.replay_next(&mut |_| ()) {}
     let violations = checked_run.report().violations;
-    assert_eq!(
-        violations.first().map(|it| it.guarantee),
-        Some(Guarantee::RecoveredWhole)
-    );
+    assert_eq!(violations.first().map(|it| it.guarantee), Some(Guarantee::RecoveredWhole));
 }
 
 /// Undoes a rollback: the earlier epoch is in force again, with what its members have on their disks.
@@ -191,12 +180,7 @@ fn undone(at_of: impl Fn(NodeId) -> Instant) -> CheckedRun {
         let node = if at >= end {
             live.tape.disk(id, end).map(|disk| disk.starts_as)
         } else {
-            live.tape
-                .cluster_at(at)
-                .nodes
-                .into_iter()
-                .find(|(of, _)| *of == id)
-                .and_then(|(_, node)| node)
+            live.tape.cluster_at(at).nodes.into_iter().find(|(of, _)| *of == id).and_then(|(_, node)| node)
         };
         let mut node = node.unwrap();
         let origin = Origin::Disk {
@@ -204,9 +188,7 @@ fn undone(at_of: impl Fn(NodeId) -> Instant) -> CheckedRun {
             files: [node.move_to_new_disk(), Vec::new()],
             durability: Durability::Kept,
         };
-        again
-            .add_segment(id, 2, TapeSegment::Began { origin, at: end })
-            .unwrap();
+        again.add_segment(id, 2, TapeSegment::Began { origin, at: end }).unwrap();
     }
     while again.replay_next(&mut |_| ()) {}
     again

@@ -48,16 +48,7 @@ fn json_lines_are_objects_in_the_order_of_time() {
     let times: Vec<u64> = lines.iter().map(|line| line["at_us"].as_u64().unwrap()).collect();
     assert!(times.is_sorted());
     let kinds: BTreeSet<&str> = lines.iter().map(|line| line["kind"].as_str().unwrap()).collect();
-    for kind in [
-        "told",
-        "started",
-        "crashed",
-        "fault_began",
-        "fault_ended",
-        "invoked",
-        "returned",
-        "gave_up",
-    ] {
+    for kind in ["told", "started", "crashed", "fault_began", "fault_ended", "invoked", "returned", "gave_up"] {
         assert!(kinds.contains(kind), "{kind} is not among {kinds:?}");
     }
     assert!(lines.iter().all(|line| !line["text"].as_str().unwrap().is_empty()));
@@ -68,10 +59,7 @@ fn json_lines_are_objects_in_the_order_of_time() {
 
 /// Returns fifteen minutes without faults: 240,000 messages with five nodes, 120,000 with three.
 fn long(nodes: u8) -> Scenario {
-    let options = ScenarioOptions {
-        faults: Some(FaultKinds::parse("none").unwrap()),
-        ..sized(nodes, 900, 5)
-    };
+    let options = ScenarioOptions { faults: Some(FaultKinds::parse("none").unwrap()), ..sized(nodes, 900, 5) };
     Scenario::drawn(5, options)
 }
 
@@ -85,10 +73,7 @@ fn holds_in_long_runs<R: Reader>(format: Format, nodes: u8) {
     }
     let counts = read_by::<R>(&busy(60), format);
     assert!(counts.received > 1_000 && counts.lost > 100, "{counts:?}");
-    assert!(
-        counts.arrivals > counts.received + counts.dropped,
-        "some messages are never received: {counts:?}"
-    );
+    assert!(counts.arrivals > counts.received + counts.dropped, "some messages are never received: {counts:?}");
 }
 
 #[test]
@@ -151,10 +136,7 @@ fn clients_that_give_up_continue_as_other_processes() {
     let mut history = Processes::default();
     exported(Format::History).lines().for_each(|line| history.line(line));
     let kinds = &history.kinds;
-    assert!(
-        kinds["ok"] > 300 && kinds["info"] > 0 && kinds["refused"] > 0,
-        "{kinds:?}"
-    );
+    assert!(kinds["ok"] > 300 && kinds["info"] > 0 && kinds["refused"] > 0, "{kinds:?}");
 }
 
 #[test]

@@ -33,11 +33,7 @@ fn calm(nodes: u8, features: Features) -> Scenario {
 
 /// Adds a fault for the last ten seconds.
 fn with(mut scenario: Scenario, what: FaultSpec) -> Scenario {
-    scenario.faults.push(Fault {
-        at: at(2_000),
-        lasts: Duration::from_millis(10_000),
-        what,
-    });
+    scenario.faults.push(Fault { at: at(2_000), lasts: Duration::from_millis(10_000), what });
     scenario
 }
 
@@ -81,37 +77,20 @@ fn chains_stars_and_one_way_cuts_stay_available() {
 
 #[test]
 fn a_chain_of_seven_has_no_connected_majority() {
-    let time = clean(&with(
-        calm(7, Features::default()),
-        FaultSpec::Chain { first: NodeId(1) },
-    ))
-    .leader_time;
-    assert_eq!(
-        [time.total_us, time.possible_us, time.led_us],
-        [11_000_000, 1_000_000, 1_000_000]
-    );
+    let time = clean(&with(calm(7, Features::default()), FaultSpec::Chain { first: NodeId(1) })).leader_time;
+    assert_eq!([time.total_us, time.possible_us, time.led_us], [11_000_000, 1_000_000, 1_000_000]);
 }
 
 /// Writes a run in which node 3 misses entries, and then becomes the hub of a star that lacks the leader, node 1.
 #[test]
 #[ignore = "it writes tests/kept/star.ftq"]
 fn write_the_kept_star() {
-    let mut scenario = with(
-        calm(5, Features::default()),
-        FaultSpec::Star {
-            hub: NodeId(3),
-            alone_us: 1_000_000,
-        },
-    );
+    let mut scenario = with(calm(5, Features::default()), FaultSpec::Star { hub: NodeId(3), alone_us: 1_000_000 });
     scenario.settings.priorities = vec![(NodeId(1), 100)];
     scenario.faults.push(Fault {
         at: at(2_900),
         lasts: Duration::from_millis(9_100),
-        what: FaultSpec::Isolated {
-            node: NodeId(1),
-            hears: false,
-            is_heard: false,
-        },
+        what: FaultSpec::Isolated { node: NodeId(1), hears: false, is_heard: false },
     });
     std::fs::write(STAR, file::write(&scenario).unwrap()).unwrap();
 }
@@ -124,10 +103,7 @@ fn the_kept_star_has_no_leader_while_its_hub_is_behind() {
     let (hub, until) = (NodeId(3), at(12_000));
     let mut world = World::new(&scenario).unwrap();
     world.run_until(at(3_000), |_| false).unwrap();
-    assert_eq!(
-        world.run_until(until, |world| world.followed_leader().is_some()),
-        Ok(false)
-    );
+    assert_eq!(world.run_until(until, |world| world.followed_leader().is_some()), Ok(false));
     assert_eq!(world.leader_time().possible_us, world.leader_time().total_us);
     let views = || world.nodes().map(|node| node.view());
     let of_hub = views().find(|view| view.id == hub).unwrap().last_index();
@@ -161,21 +137,13 @@ fn three_nodes_with_flushes_of_320_ms_elect_only_with_stretched_timeouts() {
 fn a_leader_leaves_its_stalled_disk() {
     for (features, leaves) in [(Features::default(), true), (without(Feature::LeaveStalledDisk), false)] {
         let scenario = with(calm(3, features), FaultSpec::StalledDisk);
-        assert_eq!(
-            leader_at(&scenario, 2_000).unwrap() != leader_at(&scenario, 4_000).unwrap(),
-            leaves
-        );
+        assert_eq!(leader_at(&scenario, 2_000).unwrap() != leader_at(&scenario, 4_000).unwrap(), leaves);
     }
 }
 
 #[test]
 fn a_cluster_that_elects_nobody_after_the_faults_is_reported() {
-    let scenario = with(
-        calm(3, Features::default()),
-        FaultSpec::RestartAll {
-            tail: UnflushedTail::Kept,
-        },
-    );
+    let scenario = with(calm(3, Features::default()), FaultSpec::RestartAll { tail: UnflushedTail::Kept });
     let mut world = World::new(&scenario).unwrap();
     world.run_until(at(3_000), |_| false).unwrap();
     world.heal().unwrap();
@@ -183,10 +151,7 @@ fn a_cluster_that_elects_nobody_after_the_faults_is_reported() {
         world.act(&UserAction::SetPaused(NodeId(id), true)).unwrap();
     }
     let violation = world.run_until(at(9_000), |_| false).unwrap_err();
-    assert_eq!(
-        (violation.guarantee, violation.at),
-        (Guarantee::ElectsInTime, at(6_000))
-    );
+    assert_eq!((violation.guarantee, violation.at), (Guarantee::ElectsInTime, at(6_000)));
 }
 
 /// Two nodes on slow links split their votes until ten election timeouts after the last fault have passed.
@@ -205,16 +170,9 @@ fn a_world_grows_to_fifteen_nodes_and_loses_its_founders() {
     while let Some(id) = world.add_slot() {
         world.act(&UserAction::Start(id)).unwrap();
     }
-    for (ids, goal) in [
-        (4..=15, Standing::Voter),
-        (1..=13, Standing::Outside),
-        (14..=15, Standing::Learner),
-    ] {
+    for (ids, goal) in [(4..=15, Standing::Voter), (1..=13, Standing::Outside), (14..=15, Standing::Learner)] {
         let goals = ids.map(|id| (NodeId(id), goal)).collect();
-        world.submit_admin(AdminRequest::ChangeMembers(Change {
-            goals,
-            ..Change::default()
-        }));
+        world.submit_admin(AdminRequest::ChangeMembers(Change { goals, ..Change::default() }));
     }
     world.run_until(at(8_000), |_| false).unwrap();
     world.submit_admin(AdminRequest::TransferLeadership(Some(NodeId(15))));
@@ -236,22 +194,8 @@ fn a_node_without_its_disk_returns_or_is_replaced() {
             let mut scenario = with(calm(4, Features::default()), what);
             scenario.settings.spares = 1;
             let (world, outcome) = sim::run_up_to(&scenario, Instant::NEVER, |_| true);
-            assert_eq!(
-                (outcome.violation, outcome.converged, outcome.faults),
-                (None, Some(true), 1),
-                "{what}"
-            );
-            assert!(
-                world
-                    .nodes()
-                    .next()
-                    .unwrap()
-                    .view()
-                    .configuration
-                    .voters()
-                    .eq(voters.map(NodeId)),
-                "{what}"
-            );
+            assert_eq!((outcome.violation, outcome.converged, outcome.faults), (None, Some(true), 1), "{what}");
+            assert!(world.nodes().next().unwrap().view().configuration.voters().eq(voters.map(NodeId)), "{what}");
         }
     }
 }
@@ -273,21 +217,12 @@ fn a_file_with_impossible_members_is_refused() {
         |scenario| (scenario.settings.spares, scenario.settings.features) = (1, Features::NONE),
         |scenario| scenario.settings.priorities = vec![(NodeId(1), 101)],
         |scenario| scenario.faults[0].what = FaultSpec::Chain { first: NodeId(0) },
-        |scenario| {
-            scenario.faults[0].what = FaultSpec::ChangeMembers {
-                voters: 0b1000,
-                learners: 0,
-                removed: 0,
-            }
-        },
+        |scenario| scenario.faults[0].what = FaultSpec::ChangeMembers { voters: 0b1000, learners: 0, removed: 0 },
     ];
     for mistake in mistakes {
         let mut scenario = with(calm(3, Features::default()), FaultSpec::StalledDisk);
         mistake(&mut scenario);
-        assert_matches!(
-            file::read(&file::write(&scenario).unwrap()),
-            Err(file::FileError::Absurd(_))
-        );
+        assert_matches!(file::read(&file::write(&scenario).unwrap()), Err(file::FileError::Absurd(_)));
     }
 }
 
@@ -298,25 +233,9 @@ fn half_of_the_voters_that_guess_rejoin_also_without_check_quorum() {
     (scenario.settings.wipes, scenario.settings.lost_disk) = (Wipes::Harmless, EmptyDisk::WipedGuessing);
     let leader = leader_at(&scenario, 2_000).unwrap();
     let [one, other] = [0, 1].map(|after| NodeId((leader.0 + after) % 4 + 1));
-    let fault = |ms, what| Fault {
-        at: at(2_000),
-        lasts: Duration::from_millis(ms),
-        what,
-    };
-    let rejoin = |node| {
-        fault(
-            10,
-            FaultSpec::Rejoin {
-                node,
-                is_refused: false,
-            },
-        )
-    };
-    scenario.faults = vec![
-        fault(500, FaultSpec::OneWayCut { from: one, to: other }),
-        rejoin(one),
-        rejoin(other),
-    ];
+    let fault = |ms, what| Fault { at: at(2_000), lasts: Duration::from_millis(ms), what };
+    let rejoin = |node| fault(10, FaultSpec::Rejoin { node, is_refused: false });
+    scenario.faults = vec![fault(500, FaultSpec::OneWayCut { from: one, to: other }), rejoin(one), rejoin(other)];
     let outcome = clean(&scenario);
     assert_eq!((outcome.faults, outcome.converged), (3, Some(true)));
 }
@@ -324,12 +243,7 @@ fn half_of_the_voters_that_guess_rejoin_also_without_check_quorum() {
 #[test]
 fn a_closed_connection_replaces_a_crashed_leader_before_any_timeout() {
     for (connections_close, is_replaced) in [(true, true), (false, false)] {
-        let mut scenario = with(
-            calm(5, Features::default()),
-            FaultSpec::LeaderCrash {
-                tail: UnflushedTail::Kept,
-            },
-        );
+        let mut scenario = with(calm(5, Features::default()), FaultSpec::LeaderCrash { tail: UnflushedTail::Kept });
         let settings = &mut scenario.settings;
         (settings.delay_us, settings.jitter_us, settings.flush_us) = (500, 500, (1_000, 2_000));
         settings.connections_close = connections_close;

@@ -31,9 +31,7 @@ fn each_safeguard_is_missed_within_2000_seeds() {
         (Safeguard::DiskIdentity, 1921, is_loss),
         (Safeguard::RestoreAsks, 125, is_split),
         (Safeguard::DoubtedCopies, 1106, is_loss),
-        (Safeguard::TestedGreetings, 1730, |harm| {
-            matches!(harm, Harm::WrongAddress(_))
-        }),
+        (Safeguard::TestedGreetings, 1730, |harm| matches!(harm, Harm::WrongAddress(_))),
         (Safeguard::FoundersNotice, 91, is_split),
         (Safeguard::NeighbourFolders, 1, is_loss),
         (Safeguard::CopiesRejoin, 214, is_loss),

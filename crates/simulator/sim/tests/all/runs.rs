@@ -17,10 +17,7 @@ fn outcome(seed: u64, options: ScenarioOptions) -> RunOutcome {
 }
 
 fn seconds(seconds: u32) -> ScenarioOptions {
-    ScenarioOptions {
-        seconds: Some(seconds),
-        ..ScenarioOptions::default()
-    }
+    ScenarioOptions { seconds: Some(seconds), ..ScenarioOptions::default() }
 }
 
 #[test]
@@ -39,9 +36,7 @@ fn no_guarantee_is_violated_and_every_fault_takes_effect() {
         let outcome = outcome(seed, seconds(30));
         assert_eq!(outcome.violation, None, "seed {seed}");
         assert_eq!(outcome.linearizable, Some(true), "seed {seed}");
-        let waits = outcome
-            .convergence_unjudged
-            .is_some_and(|why| why.contains("recovers it"));
+        let waits = outcome.convergence_unjudged.is_some_and(|why| why.contains("recovers it"));
         assert_eq!(outcome.converged, (!waits).then_some(true), "seed {seed}");
         assert!(!waits || outcome.served_until_loss.is_some(), "seed {seed}");
         coverage.add(&outcome.coverage);
@@ -56,10 +51,7 @@ fn no_guarantee_is_violated_and_every_fault_takes_effect() {
 #[test]
 fn clusters_serve_their_clients_among_all_faults() {
     let mut service = AckRates::default();
-    let every_fault = ScenarioOptions {
-        every_fault: true,
-        ..seconds(60)
-    };
+    let every_fault = ScenarioOptions { every_fault: true, ..seconds(60) };
     for seed in 0..sweep::size(3, 40) {
         for options in [seconds(60), every_fault] {
             let scenario = Scenario::drawn(seed, options);
@@ -82,18 +74,12 @@ fn a_fault_counts_only_where_something_was_committed_after_it() {
     let restart = |at_ms: u32, lasts_ms| sim::Fault {
         at: Instant(u64::from(at_ms) * 1_000),
         lasts: Duration::from_millis(lasts_ms),
-        what: sim::FaultSpec::RestartAll {
-            tail: UnflushedTail::Kept,
-        },
+        what: sim::FaultSpec::RestartAll { tail: UnflushedTail::Kept },
     };
     scenario.faults = vec![restart(2_000, 100), restart(6_000, 4_000)];
     let outcome = run(&scenario, |_| true);
     assert_eq!(outcome.faults, 2);
-    assert_eq!(
-        outcome.coverage.of(FaultKind::RestartAll),
-        1,
-        "nothing was committed after the second"
-    );
+    assert_eq!(outcome.coverage.of(FaultKind::RestartAll), 1, "nothing was committed after the second");
 }
 
 #[test]
@@ -133,38 +119,22 @@ fn only_the_chosen_faults_happen() {
 
 #[test]
 fn without_faults_nothing_fails_and_there_is_one_election() {
-    let options = ScenarioOptions {
-        faults: Some(FaultKinds::default()),
-        nodes: Some(5),
-        rate: Some(100),
-        ..seconds(20)
-    };
+    let options =
+        ScenarioOptions { faults: Some(FaultKinds::default()), nodes: Some(5), rate: Some(100), ..seconds(20) };
     let outcome = outcome(1, options);
     assert_eq!((outcome.elections, outcome.faults), (1, 0));
-    assert!(
-        (1_900..2_400).contains(&outcome.answered),
-        "{} answered",
-        outcome.answered
-    );
+    assert!((1_900..2_400).contains(&outcome.answered), "{} answered", outcome.answered);
 }
 
 #[test]
 fn an_idle_second_costs_only_its_heartbeats() {
-    let options = ScenarioOptions {
-        faults: Some(FaultKinds::default()),
-        nodes: Some(5),
-        rate: Some(0),
-        ..seconds(100)
-    };
+    let options =
+        ScenarioOptions { faults: Some(FaultKinds::default()), nodes: Some(5), rate: Some(0), ..seconds(100) };
     let scenario = Scenario::drawn(1, options);
     let outcome = run(&scenario, |_| true);
     let beats = 100_000_000 / scenario.settings.timing.heartbeat.0;
     // For each heartbeat: the leader's timer, four messages, and four answers.
-    assert!(
-        outcome.events < beats * 9 + 100,
-        "{} events for {beats} heartbeats",
-        outcome.events
-    );
+    assert!(outcome.events < beats * 9 + 100, "{} events for {beats} heartbeats", outcome.events);
 }
 
 /// The rules that are found quickly. `ftq ablations` tests all of them.
@@ -195,24 +165,12 @@ fn a_failure_gets_small_and_stays_the_same_failure() {
     let (small, again) = (shrunk.scenario, shrunk.violation);
     assert_eq!(again.identity(), violation.identity());
     assert_eq!(run(&small, |_| true).violation, Some(again));
-    assert!(
-        small.faults.len() <= 2 && small.operations.len() <= 20,
-        "{:?}",
-        small.size()
-    );
+    assert!(small.faults.len() <= 2 && small.operations.len() <= 20, "{:?}", small.size());
     let mended = Scenario {
-        settings: sim::Settings {
-            rules: Rules::default(),
-            compact_after: 64,
-            ..small.settings.clone()
-        },
+        settings: sim::Settings { rules: Rules::default(), compact_after: 64, ..small.settings.clone() },
         ..small
     };
-    assert_eq!(
-        run(&mended, |_| true).violation,
-        None,
-        "with the rule, the same run violates nothing"
-    );
+    assert_eq!(run(&mended, |_| true).violation, None, "with the rule, the same run violates nothing");
 }
 
 /// Clients' answers are judged at the end of a run. Such failures are reduced, too.
@@ -226,10 +184,7 @@ fn a_failure_at_the_end_of_a_run_is_reduced_too() {
     let shrunk = shrink(&scenario, &violation, 200, |_| true);
     assert!(shrunk.tries <= 200);
     let (before, after) = (scenario.size(), shrunk.scenario.size());
-    assert!(
-        after.3 < before.3 / 3.0 && after.2 < before.2 / 10,
-        "{before:?} {after:?}"
-    );
+    assert!(after.3 < before.3 / 3.0 && after.2 < before.2 / 10, "{before:?} {after:?}");
     let again = run(&shrunk.scenario, |_| true).violation;
     assert_eq!(again.as_ref(), Some(&shrunk.violation));
     // Only the number of tries limits the search, so its result is always the same.
@@ -248,11 +203,7 @@ fn a_reduced_run_has_the_same_failure() {
             if let Some(violation) = run(&scenario, |_| true).violation {
                 let shrunk = shrink(&scenario, &violation, 60, |_| true);
                 assert!(shrunk.smaller > 0);
-                assert_eq!(
-                    shrunk.violation.identity(),
-                    violation.identity(),
-                    "{rule:?}, seed {seed}"
-                );
+                assert_eq!(shrunk.violation.identity(), violation.identity(), "{rule:?}, seed {seed}");
             }
         }
     }
@@ -271,11 +222,7 @@ fn a_cluster_of_which_one_node_flushes_slower_than_its_timers_elects_and_commits
         let outcome = run(&scenario, |_| true);
         assert_eq!(outcome.violation, None, "{node}");
         let asked = scenario.operations.len() as u64;
-        assert!(
-            outcome.answered * 10 >= asked * 9,
-            "{node}: {} of {asked}",
-            outcome.answered
-        );
+        assert!(outcome.answered * 10 >= asked * 9, "{node}: {} of {asked}", outcome.answered);
         assert!(outcome.elections <= 4, "{node}: {} elections", outcome.elections);
     }
 }
@@ -305,11 +252,7 @@ fn while_no_disk_has_room_the_cluster_answers_reads() {
         (at(4_000), 1, top.clone()),
         (at(5_000), 1, top),
     ];
-    let fault = |what| Fault {
-        at: full_from,
-        lasts: Duration(full_until.0 - full_from.0),
-        what,
-    };
+    let fault = |what| Fault { at: full_from, lasts: Duration(full_until.0 - full_from.0), what };
     scenario.faults = vec![fault(FaultSpec::NoRoom { node: None })];
     let (world, _) = run_up_to(&scenario, at(6_900), |_| true);
     assert_eq!((world.answered(), world.nodes().count()), (5, 5), "all but the push");
@@ -338,9 +281,8 @@ fn a_cluster_has_time_to_empty_very_full_queues() {
     scenario.settings.clients = 4;
     scenario.settings.compact_after = 100_000;
     let label = |queue| Label(queue + 1);
-    let mut operations: Vec<Operation> = (0..QUEUES)
-        .map(|queue| Operation::Write(Write::CreateQueue { label: label(queue) }))
-        .collect();
+    let mut operations: Vec<Operation> =
+        (0..QUEUES).map(|queue| Operation::Write(Write::CreateQueue { label: label(queue) })).collect();
     let items: Vec<i64> = (0..POPS - QUEUES).collect();
     for (position, items) in items.chunks(ITEMS_AT_ONCE_MAX).enumerate() {
         let qid = QueueId(position as u64 % QUEUES as u64 + 1);
@@ -365,20 +307,10 @@ fn timing(heartbeat: u64, election_min: u64, election_max: u64) -> Option<Timing
 /// A cluster is not blamed for failing to agree if its timers are too short for its disks or links.
 #[test]
 fn a_cluster_that_cannot_agree_is_not_blamed() {
-    let slow_disks = ScenarioOptions {
-        flush: Some(Duration::from_millis(10_000)),
-        ..seconds(5)
-    };
-    let slow_links = ScenarioOptions {
-        faults: Some(FaultKinds::default()),
-        timing: timing(3, 10, 15),
-        ..seconds(5)
-    };
-    let impatient_clients = ScenarioOptions {
-        flush: Some(Duration::from_millis(8_000)),
-        timing: timing(50, 12_000, 20_000),
-        ..seconds(5)
-    };
+    let slow_disks = ScenarioOptions { flush: Some(Duration::from_millis(10_000)), ..seconds(5) };
+    let slow_links = ScenarioOptions { faults: Some(FaultKinds::default()), timing: timing(3, 10, 15), ..seconds(5) };
+    let impatient_clients =
+        ScenarioOptions { flush: Some(Duration::from_millis(8_000)), timing: timing(50, 12_000, 20_000), ..seconds(5) };
     // Each flush is fast enough, but not one of the candidate and one of its voter together.
     let two_flushes = ScenarioOptions {
         nodes: Some(4),
@@ -420,24 +352,14 @@ fn a_cluster_that_cannot_agree_is_not_blamed() {
 /// Clusters with slow timers and slow disks that fit each other get enough time.
 #[test]
 fn slow_timers_and_slow_disks_get_their_time() {
-    for (timing, flush_ms) in [
-        (timing(1_000, 50_000, 60_000), 1),
-        (timing(50, 5_000, 9_000), 3_000),
-        (timing(1_000, 12_000, 20_000), 6_000),
-    ] {
-        let options = ScenarioOptions {
-            nodes: Some(3),
-            timing,
-            flush: Some(Duration::from_millis(flush_ms)),
-            ..seconds(5)
-        };
+    for (timing, flush_ms) in
+        [(timing(1_000, 50_000, 60_000), 1), (timing(50, 5_000, 9_000), 3_000), (timing(1_000, 12_000, 20_000), 6_000)]
+    {
+        let options =
+            ScenarioOptions { nodes: Some(3), timing, flush: Some(Duration::from_millis(flush_ms)), ..seconds(5) };
         for seed in 0..4 {
             let outcome = outcome(seed, options);
-            assert_eq!(
-                (outcome.violation, outcome.converged),
-                (None, Some(true)),
-                "seed {seed}"
-            );
+            assert_eq!((outcome.violation, outcome.converged), (None, Some(true)), "seed {seed}");
         }
     }
 }

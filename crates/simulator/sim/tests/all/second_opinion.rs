@@ -39,10 +39,7 @@ impl Model for Queues {
 
     fn step(state: &Self::State, call: &Call) -> (bool, Self::State) {
         let mut state = state.clone();
-        let labelled = (1..)
-            .zip(&state)
-            .find(|(_, (label, _))| *label == call.of)
-            .map(|(qid, _)| qid);
+        let labelled = (1..).zip(&state).find(|(_, (label, _))| *label == call.of).map(|(qid, _)| qid);
         let queue = usize::try_from(call.of - 1).ok().and_then(|at| state.get_mut(at));
         let result = match (call.function.as_str(), queue) {
             ("create_queue", _) if labelled.is_some() => Err("label-taken"),
@@ -80,12 +77,7 @@ fn calls_in(history: &str) -> Vec<Operation<Queues>> {
         let value: Vec<i64> = found[5].split(' ').filter_map(|number| number.parse().ok()).collect();
         if &found[1] == "invoke" {
             open.insert(process, calls.len());
-            let op = Call {
-                function: found[3].to_owned(),
-                of: found[4].parse().unwrap(),
-                items: value,
-                answer: None,
-            };
+            let op = Call { function: found[3].to_owned(), of: found[4].parse().unwrap(), items: value, answer: None };
             calls.push(Operation {
                 client_id: Some(process),
                 call_time: time,
@@ -111,10 +103,7 @@ fn scenario(seed: u64, ablate: Option<Rule>) -> Scenario {
         ablate,
         ..sized(3, 10, 40)
     };
-    Scenario::of(Settings {
-        clients: 3,
-        ..Settings::drawn(seed, options)
-    })
+    Scenario::of(Settings { clients: 3, ..Settings::drawn(seed, options) })
 }
 
 /// Returns whether a run is linearizable and its number of calls, after checking that both checkers say the same. Returns `None` if
@@ -134,9 +123,8 @@ fn agreed_verdict(seed: u64, ablate: Option<Rule>) -> Option<(bool, usize)> {
 
 #[test]
 fn both_checkers_accept_correct_runs() {
-    let verdicts: Vec<(bool, usize)> = (0..sweep::size(3, 30))
-        .map(|seed| agreed_verdict(seed, None).unwrap())
-        .collect();
+    let verdicts: Vec<(bool, usize)> =
+        (0..sweep::size(3, 30)).map(|seed| agreed_verdict(seed, None).unwrap()).collect();
     assert!(verdicts.iter().all(|(is_linearizable, _)| *is_linearizable));
     let long = verdicts.iter().filter(|(_, calls)| *calls >= 200);
     assert!(long.count() >= sweep::size(1, 20), "{verdicts:?}");
@@ -147,9 +135,6 @@ fn both_checkers_reject_the_same_runs_without_a_rule() {
     for rule in [Rule::DeduplicateInMachine, Rule::CommitBeforeRead] {
         let verdicts = (0..40).filter_map(|seed| agreed_verdict(seed, Some(rule)));
         let (accepted, rejected): (Vec<_>, Vec<_>) = verdicts.partition(|(is_linearizable, _)| *is_linearizable);
-        assert!(
-            !accepted.is_empty() && !rejected.is_empty(),
-            "{rule:?}: {accepted:?}, {rejected:?}"
-        );
+        assert!(!accepted.is_empty() && !rejected.is_empty(), "{rule:?}: {accepted:?}, {rejected:?}");
     }
 }

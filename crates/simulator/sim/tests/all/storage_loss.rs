@@ -23,11 +23,8 @@ struct Story {
 impl Story {
     /// Creates a cluster that has run for three seconds without faults. It has no extensions, so a wiped node votes at once.
     fn of(nodes: u8, ablate: Option<Rule>) -> Story {
-        let options = ScenarioOptions {
-            ablate,
-            features: Some(raft_core::Features::NONE),
-            ..without_faults(nodes, 3, 20)
-        };
+        let options =
+            ScenarioOptions { ablate, features: Some(raft_core::Features::NONE), ..without_faults(nodes, 3, 20) };
         let mut scenario = Scenario::drawn(11, options);
         // A member that lost its data gets a snapshot with entries that the checkers have not seen either.
         scenario.settings.compact_after = 8;
@@ -82,10 +79,7 @@ impl Story {
 
     /// Cuts or restores the links between a member and others.
     fn cut(&mut self, id: NodeId, others: &[NodeId], cut: bool) {
-        let settings = LinkSettings {
-            cut,
-            ..LinkSettings::default()
-        };
+        let settings = LinkSettings { cut, ..LinkSettings::default() };
         for other in others {
             let link = |from, to| UserAction::SetLink { from, to, settings };
             self.act([link(id, *other), link(*other, id)]);
@@ -130,11 +124,7 @@ impl Story {
     fn is_red(&self, guarantee: Guarantee) {
         let judgement = self.judgement();
         assert_eq!((&judgement.unjudged, &judgement.cause), (&None, &None));
-        assert_eq!(
-            judgement.violations.first().map(|it| it.guarantee),
-            Some(guarantee),
-            "{judgement:?}"
-        );
+        assert_eq!(judgement.violations.first().map(|it| it.guarantee), Some(guarantee), "{judgement:?}");
     }
 
     #[track_caller]
@@ -246,11 +236,7 @@ fn data_lost_before_a_branch_has_its_consequences_there() {
         }
         story.run_for(100);
         story.branch_off();
-        story.act([
-            UserAction::Crash(leader),
-            UserAction::Start(other),
-            UserAction::Start(one),
-        ]);
+        story.act([UserAction::Crash(leader), UserAction::Start(other), UserAction::Start(one)]);
         story.run_for(3_000);
         story.push_five();
         story.is_red_because_of(other, &["of them lost it", "Leader Completeness"]);
@@ -314,10 +300,7 @@ fn nothing_is_excused_if_a_majority_remembers_the_later_term() {
     story.lose_data(forgetful);
     story.cut(leader, &[forgetful], false);
     story.run_for(500);
-    assert_eq!(
-        (story.judgement().unjudged, story.judgement().violations),
-        (None, Vec::new())
-    );
+    assert_eq!((story.judgement().unjudged, story.judgement().violations), (None, Vec::new()));
     story.add_wrong_answer();
     story.is_red(Guarantee::Linearizable);
 }
@@ -325,10 +308,8 @@ fn nothing_is_excused_if_a_majority_remembers_the_later_term() {
 /// Raft guarantees nothing after a majority has lost its data. The clients were promised their writes all the same.
 #[test]
 fn writes_that_a_majority_lost_are_named() {
-    for (nodes, wiped, cause) in [
-        (1, 1, "the disk of Node 1 was wiped"),
-        (3, 2, "the disks of Nodes 1, 2 were wiped"),
-    ] {
+    for (nodes, wiped, cause) in [(1, 1, "the disk of Node 1 was wiped"), (3, 2, "the disks of Nodes 1, 2 were wiped")]
+    {
         let mut story = Story::of(nodes, None);
         story.push_five();
         story.act((1..=nodes).map(|id| UserAction::Crash(NodeId(id))));
@@ -378,19 +359,13 @@ fn the_verdict_says_how_members_lost_their_data() {
         story.run_for(100);
         for id in members {
             let node = story.checked_run.tape.disk(id, story.branch.now()).unwrap().starts_as;
-            let origin = Origin::Disk {
-                config: Box::new(node.config_for(99, 1)),
-                files: Default::default(),
-                durability: how,
-            };
+            let origin =
+                Origin::Disk { config: Box::new(node.config_for(99, 1)), files: Default::default(), durability: how };
             if wiped {
                 story.checked_run.tape.wiped(id, story.branch.now());
             }
             let at = story.branch.now();
-            story
-                .checked_run
-                .add_segment(id, 99, TapeSegment::Began { origin, at })
-                .unwrap();
+            story.checked_run.add_segment(id, 99, TapeSegment::Began { origin, at }).unwrap();
         }
         while story.checked_run.replay_next(&mut |_| ()) {}
         story
@@ -425,11 +400,7 @@ fn a_part_of_a_run_says_which_members_lost_their_data() {
         }
         while sent.replay_next(&mut |_| ()) {}
         for judgement in [story.judgement(), sent.report()] {
-            assert_eq!(
-                (judgement.unjudged, judgement.violations),
-                (None, Vec::new()),
-                "{how:?}"
-            );
+            assert_eq!((judgement.unjudged, judgement.violations), (None, Vec::new()), "{how:?}");
         }
         assert_eq!(sent.tape.node(follower).map(Node::boot_number), Some(99));
     }

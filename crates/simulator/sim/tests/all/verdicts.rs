@@ -4,10 +4,7 @@
 //!
 //! To run the hour: `cargo test --release --package sim --test all verdicts:: -- --ignored --nocapture`
 
-#![allow(
-    clippy::disallowed_methods,
-    reason = "it measures wall time; nothing of a run depends on it"
-)]
+#![allow(clippy::disallowed_methods, reason = "it measures wall time; nothing of a run depends on it")]
 
 use std::assert_matches;
 use std::collections::VecDeque;
@@ -60,10 +57,7 @@ fn kills(seconds: u32, queues: u64) -> Scenario {
             faults.push(Fault {
                 at: Instant(at),
                 lasts: Duration(lasts),
-                what: FaultSpec::Crash {
-                    node: NodeId(node as u8 + 1),
-                    tail,
-                },
+                what: FaultSpec::Crash { node: NodeId(node as u8 + 1), tail },
             });
         }
         at += draw(3_000_000);
@@ -134,11 +128,7 @@ fn watched(scenario: &Scenario, lag: impl Fn(u64, NodeId) -> u64, mut see: impl 
         (slowest, all) = (slowest.max(took), all + took);
         see(&page.report());
     }
-    Page {
-        judgement: page.report(),
-        slowest,
-        all,
-    }
+    Page { judgement: page.report(), slowest, all }
 }
 
 /// Converts the calls for our checker.
@@ -169,11 +159,8 @@ fn falsified(mut calls: Calls) -> Calls {
         (Operation::Write(Write::Pop { qid }), Ok(Answer::Item(item))) if qid.0 == 1 => Some(item),
         _ => None,
     };
-    let pops: Vec<(CallNumber, i64)> = calls
-        .all
-        .iter()
-        .filter_map(|(name, call)| Some((*name, item_of(call)?)))
-        .collect();
+    let pops: Vec<(CallNumber, i64)> =
+        calls.all.iter().filter_map(|(name, call)| Some((*name, item_of(call)?))).collect();
     let (early, late) = (pops[pops.len() / 10], pops[pops.len() - pops.len() / 10]);
     if let Some(answer) = calls.all.get_mut(&late.0).and_then(|call| call.answer.as_mut()) {
         answer.1 = Ok(Answer::Item(early.1));
@@ -185,11 +172,7 @@ fn falsified(mut calls: Calls) -> Calls {
 /// the second judge.
 fn judged_by_all(seconds: u32) {
     let scenario = kills(seconds, QUEUES);
-    println!(
-        "{} kills, {} operations, {seconds} s",
-        scenario.faults.len(),
-        scenario.operations.len()
-    );
+    println!("{} kills, {} operations, {seconds} s", scenario.faults.len(), scenario.operations.len());
     let mut calls = Calls::default();
     let started = Wall::now();
     let outcome = sim::run_observed(&scenario, |_| true, |event| calls.add_event(&event));
@@ -221,10 +204,7 @@ fn judged_by_all(seconds: u32) {
         page.all.as_secs_f64(),
         page.slowest.as_secs_f64() * 1_000.0
     );
-    assert_eq!(
-        (outcome.linearizable, outcome.unjudged, outcome.violation),
-        (Some(true), None, None)
-    );
+    assert_eq!((outcome.linearizable, outcome.unjudged, outcome.violation), (Some(true), None, None));
     assert_eq!(plain_verdict, PlainVerdict::Right);
     assert_eq!((page.judgement.unjudged, page.judgement.calls_unjudged), (None, None));
     assert_eq!(page.judgement.violations, Vec::new());
@@ -237,10 +217,7 @@ fn judged_by_all(seconds: u32) {
     );
     let history = history(&wrong);
     let (started, verdict) = (Wall::now(), sim::check::judge(history.calls()));
-    println!(
-        "one answer falsified, ours, without a log: {verdict:?}; {:.2} s",
-        started.elapsed().as_secs_f64()
-    );
+    println!("one answer falsified, ours, without a log: {verdict:?}; {:.2} s", started.elapsed().as_secs_f64());
     assert_matches!(plain_verdict, PlainVerdict::Wrong(_));
     assert_matches!(verdict, Verdict::Not(_));
 }
@@ -326,11 +303,7 @@ fn drawn(seed: u64) -> Calls {
                 Ok(Answer::Item(item)) => *item - 3 + draw(7) as i64,
                 _ => 1 + draw(pushed as u64) as i64,
             };
-            *answer = if draw(5) == 0 {
-                Err(QueueError::Empty)
-            } else {
-                Ok(Answer::Item(near.clamp(1, pushed)))
-            };
+            *answer = if draw(5) == 0 { Err(QueueError::Empty) } else { Ok(Answer::Item(near.clamp(1, pushed))) };
         }
     }
     calls
@@ -356,10 +329,7 @@ fn two_judges_that_share_no_code_agree() {
         right > sweep::size(20, 500) && wrong > sweep::size(5, 250),
         "{right} right, {wrong} wrong, {open} not known"
     );
-    assert!(
-        open < sweep::size(10, 150),
-        "{right} right, {wrong} wrong, {open} not known"
-    );
+    assert!(open < sweep::size(10, 150), "{right} right, {wrong} wrong, {open} not known");
 }
 
 /// A page's recorder is late by many seconds, each time with another node, while clients continue and nodes are killed.

@@ -9,19 +9,13 @@ use test_kit::runs::without_faults;
 
 /// Returns a run in which these nodes lose their disks after two seconds.
 fn wiping(nodes: u8, wiped: &[u8]) -> Scenario {
-    let options = ScenarioOptions {
-        features: Some(Features::default()),
-        ..without_faults(nodes, 5, 20)
-    };
+    let options = ScenarioOptions { features: Some(Features::default()), ..without_faults(nodes, 5, 20) };
     let mut scenario = Scenario::drawn(3, options);
     (scenario.settings.wipes, scenario.settings.checks_liveness) = (Wipes::Any, true);
     scenario.faults.extend(wiped.iter().map(|id| Fault {
         at: Instant(2_000_000),
         lasts: Duration::from_millis(100),
-        what: FaultSpec::Rejoin {
-            node: NodeId(*id),
-            is_refused: false,
-        },
+        what: FaultSpec::Rejoin { node: NodeId(*id), is_refused: false },
     }));
     scenario
 }
@@ -36,12 +30,7 @@ fn a_cluster_waits_exactly_if_no_majority_has_its_data() {
             let waits = 2 * count >= nodes;
             assert_eq!(outcome.converged, (!waits).then_some(true), "{count} of {nodes}");
             assert_eq!(outcome.was_recovered, waits);
-            assert_eq!(
-                outcome
-                    .convergence_unjudged
-                    .is_some_and(|why| why.contains("recovers it")),
-                waits
-            );
+            assert_eq!(outcome.convergence_unjudged.is_some_and(|why| why.contains("recovers it")), waits);
             // At most the answers that were on their way arrive after the loss.
             let before = outcome.served_until_loss.map(|(_, answered)| answered);
             assert_eq!(before.is_some_and(|before| outcome.answered <= before + 2), waits);
@@ -57,10 +46,7 @@ fn a_file_keeps_what_hosts_do() {
     scenario.settings.revision = Revision::SnapshotsBySize;
     assert_eq!(file::read(&file::write(&scenario).unwrap()), Ok(scenario.clone()));
     scenario.settings.lost_disk = EmptyDisk::New;
-    assert_matches!(
-        file::read(&file::write(&scenario).unwrap()),
-        Err(file::FileError::Absurd(_))
-    );
+    assert_matches!(file::read(&file::write(&scenario).unwrap()), Err(file::FileError::Absurd(_)));
 }
 
 /// Runs a seed in which the members change, nodes crash, and a majority always keeps its data.
@@ -96,50 +82,25 @@ fn seeds_show_that_nodes_without_data_must_not_guess() {
 
 /// Runs a seed in which a fourth node joins, and stops hearing the others at some instant of its admission.
 fn with_deaf_newcomer(seed: u64, lost_disk: EmptyDisk) -> RunOutcome {
-    let options = ScenarioOptions {
-        features: Some(Features::default()),
-        ..without_faults(4, 3, 5)
-    };
-    let settings = Settings {
-        spares: 1,
-        checks_liveness: true,
-        lost_disk,
-        ..Settings::drawn(seed, options)
-    };
+    let options = ScenarioOptions { features: Some(Features::default()), ..without_faults(4, 3, 5) };
+    let settings = Settings { spares: 1, checks_liveness: true, lost_disk, ..Settings::drawn(seed, options) };
     let round_trip_us = 2 * settings.delay_us + settings.jitter_us + settings.flush_us.1;
-    let joins = FaultSpec::ChangeMembers {
-        voters: 0b1000,
-        learners: 0,
-        removed: 0,
-    };
-    let faults = [
-        (0, joins),
-        (round_trip_us * (seed % 80) / 10, FaultSpec::Deaf { node: NodeId(4) }),
-    ];
+    let joins = FaultSpec::ChangeMembers { voters: 0b1000, learners: 0, removed: 0 };
+    let faults = [(0, joins), (round_trip_us * (seed % 80) / 10, FaultSpec::Deaf { node: NodeId(4) })];
     let faults = faults.map(|(after_us, what)| Fault {
         at: Instant(1_000_000 + after_us),
         lasts: Duration::from_millis(3_000),
         what,
     });
     let faults = faults.to_vec();
-    run(
-        &Scenario {
-            faults,
-            ..Scenario::of(settings)
-        },
-        |_| true,
-    )
+    run(&Scenario { faults, ..Scenario::of(settings) }, |_| true)
 }
 
 /// A node that guesses acknowledges its admission before it can vote. The leader then makes it a voter on which no majority can count.
 #[test]
 fn seeds_show_that_a_healthy_majority_needs_new_voters_that_can_vote() {
     let stalls = |seed: &u64| {
-        assert_eq!(
-            with_deaf_newcomer(*seed, EmptyDisk::Wiped).violation,
-            None,
-            "seed {seed}"
-        );
+        assert_eq!(with_deaf_newcomer(*seed, EmptyDisk::Wiped).violation, None, "seed {seed}");
         let violation = with_deaf_newcomer(*seed, EmptyDisk::WipedGuessing).violation;
         violation.is_some_and(|violation| violation.guarantee == Guarantee::CommitsInTime)
     };
@@ -172,11 +133,7 @@ fn seeds_show_that_histories_need_names() {
     for (fault, first) in [("a foreign folder", 0), ("a second founding", 1)] {
         let is_violated = |seed: &u64| with_lost_folders(*seed, Histories::Unnamed).violation.is_some();
         let seed = (first..2_000).step_by(2).find(is_violated).expect(fault);
-        assert_eq!(
-            with_lost_folders(seed, Histories::NamedWithDisks).violation,
-            None,
-            "{fault}"
-        );
+        assert_eq!(with_lost_folders(seed, Histories::NamedWithDisks).violation, None, "{fault}");
     }
 }
 

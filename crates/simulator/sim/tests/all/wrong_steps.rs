@@ -26,11 +26,7 @@ fn without(rule: Rule, seed: u64) -> Scenario {
         seconds: Some(15),
         rate: Some(50),
         features: Some(Features::NONE),
-        faults: Some(
-            [FaultKind::LateFlush, FaultKind::LeaderCut, FaultKind::SlowFlush]
-                .into_iter()
-                .collect(),
-        ),
+        faults: Some([FaultKind::LateFlush, FaultKind::LeaderCut, FaultKind::SlowFlush].into_iter().collect()),
         ablate: Some(rule),
         ..ScenarioOptions::default()
     };
@@ -59,19 +55,13 @@ const RULES: &[(Rule, &str)] = &[
     (Rule::IgnoreLateFsync, "its disk has an older one there"),
     (Rule::PreVoteKeepsTerm, "which no candidate has started"),
     (Rule::NoVoteWhileLed, "but would vote for"),
-    (
-        Rule::CommitByBothMajorities,
-        "without the acknowledgements of a majority",
-    ),
+    (Rule::CommitByBothMajorities, "without the acknowledgements of a majority"),
     (Rule::ElectByBothMajorities, "with the votes of"),
     (Rule::OneChangeAtATime, "before the previous change was committed"),
     (Rule::CommitBeforeChange, "before it committed an entry of its term"),
     (Rule::LearnersDoNotCount, "of a majority"),
     (Rule::ConfigurationAtAppend, "does not use the last configuration"),
-    (
-        Rule::ConfigurationFollowsTruncation,
-        "does not use the last configuration",
-    ),
+    (Rule::ConfigurationFollowsTruncation, "does not use the last configuration"),
     (Rule::ConfigurationInSnapshot, "does not use the last configuration"),
     (Rule::RemovedNodesDoNotCount, "with the votes of"),
     (Rule::RemovedLeaderStepsDown, "still leads"),
@@ -96,11 +86,8 @@ fn a_missing_rule_is_named_before_it_does_harm() {
 
 #[test]
 fn a_spare_node_has_lost_no_disk() {
-    let options = ScenarioOptions {
-        seconds: Some(1),
-        ablate: Some(Rule::CatchUpAfterWipe),
-        ..ScenarioOptions::default()
-    };
+    let options =
+        ScenarioOptions { seconds: Some(1), ablate: Some(Rule::CatchUpAfterWipe), ..ScenarioOptions::default() };
     let scenario = Scenario::drawn(0, options);
     assert!(scenario.settings.spares > 0 && scenario.faults.is_empty());
     assert_eq!(run(&scenario, |_| true).wrong_step, None);
@@ -108,11 +95,7 @@ fn a_spare_node_has_lost_no_disk() {
 
 #[test]
 fn a_recorder_finds_the_same_step_as_the_simulator() {
-    for rule in [
-        Rule::CommitOwnTermOnly,
-        Rule::CompareLogsBeforeVoting,
-        Rule::TruncateOnlyOnConflict,
-    ] {
+    for rule in [Rule::CommitOwnTermOnly, Rule::CompareLogsBeforeVoting, Rule::TruncateOnlyOnConflict] {
         let mut runs = (0..100).map(|seed| wrong_steps(&without(rule, seed)));
         let [simulated, recorded] = runs.find(|steps| *steps != [None, None]).unwrap();
         assert_eq!(recorded, simulated);
@@ -129,10 +112,6 @@ fn a_recorder_blames_no_step_of_nodes_with_all_rules() {
             faults: Some(FaultKinds::all().without(FaultKind::GoBack)),
             ..ScenarioOptions::default()
         };
-        assert_eq!(
-            wrong_steps(&Scenario::drawn(seed, options)),
-            [None, None],
-            "seed {seed}"
-        );
+        assert_eq!(wrong_steps(&Scenario::drawn(seed, options)), [None, None], "seed {seed}");
     }
 }

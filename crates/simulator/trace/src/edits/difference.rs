@@ -29,9 +29,7 @@ impl FirstDifference {
         let (node, line, arguments) = (self.node, self.line, &self.arguments);
         let [edited, raft] = [edits.decide(line, arguments), line.decide(arguments)].map(|it| value(line.result(), it));
         let body = edits.of(line).map(|edit| with_values(edit, arguments));
-        let result = body
-            .filter(|body| *body != edited)
-            .map_or(edited.clone(), |body| format!("{body} is {edited}"));
+        let result = body.filter(|body| *body != edited).map_or(edited.clone(), |body| format!("{body} is {edited}"));
         let named = (line.arguments().iter().zip(arguments))
             .map(|((name, kind), it)| format!("{name} = {}", value(*kind, *it)));
         let named = Vec::from_iter(named).join(", ");
@@ -93,11 +91,7 @@ fn take(node: &mut Node, steps: &[Step]) -> Vec<(NodeId, Vec<u8>)> {
 fn difference_in(node: &Node, at: Instant, steps: &[Step]) -> Option<FirstDifference> {
     let state = node.save();
     let (mut edited, mut raft) = (Node::load(&state).ok()?, Node::load(&state).ok()?);
-    raft.handle_input(
-        node.now(),
-        NodeInput::SetEdits(Edits::default()),
-        &mut NodeOutbox::default(),
-    );
+    raft.handle_input(node.now(), NodeInput::SetEdits(Edits::default()), &mut NodeOutbox::default());
     let sends_the_same = take(&mut edited, steps) == take(&mut raft, steps);
     let (own, other) = (edited.view(), raft.view());
     let has_same_role = own.role == other.role;
@@ -119,10 +113,5 @@ fn difference_in(node: &Node, at: Instant, steps: &[Step]) -> Option<FirstDiffer
             (lines.into_iter().find(differs)?, voters)
         }
     };
-    Some(FirstDifference {
-        at,
-        node: own.id,
-        line,
-        arguments,
-    })
+    Some(FirstDifference { at, node: own.id, line, arguments })
 }

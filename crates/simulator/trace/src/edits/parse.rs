@@ -33,11 +33,7 @@ impl EditError {
         let line = text[start..].lines().next().unwrap_or_default().replace('\t', " ");
         let before = text[start..self.place.start].chars().count();
         let marked = text[self.place.clone()].lines().next().unwrap_or_default();
-        format!(
-            "{line}\n{}{}",
-            " ".repeat(before),
-            "^".repeat(marked.chars().count().max(1))
-        )
+        format!("{line}\n{}{}", " ".repeat(before), "^".repeat(marked.chars().count().max(1)))
     }
 }
 
@@ -58,14 +54,8 @@ pub fn parse(text: &str) -> Result<Edits, EditError> {
         let why = format!("The edits may have {TEXT_BYTES_MAX} bytes together.");
         return Err(EditError { place: 0..0, why });
     }
-    let state = State {
-        line: Line::ALL[0],
-        depth: 0,
-    };
-    let mut input = Input {
-        input: LocatingSlice::new(text),
-        state,
-    };
+    let state = State { line: Line::ALL[0], depth: 0 };
+    let mut input = Input { input: LocatingSlice::new(text), state };
     all_edits(&mut input).map_err(|problem| match problem {
         Problem::Wrong(error) => error,
         Problem::Other => expected(&input, "An edit looks like “copies_needed = 1”"),
@@ -125,11 +115,7 @@ impl Piece {
         if self.kind == kind {
             return Ok(self);
         }
-        let why = format!(
-            "{user} needs {}, but this is {}.",
-            kind_name(kind),
-            kind_name(self.kind)
-        );
+        let why = format!("{user} needs {}, but this is {}.", kind_name(kind), kind_name(self.kind));
         wrong(self.place, why)
     }
 }
@@ -160,10 +146,7 @@ fn expected(input: &Input<'_>, what: &str) -> EditError {
         "<" | ">" => "Comparisons cannot be chained. Join them with “&&”.".to_owned(),
         _ => format!("{what}, but here is “{}”.", found.escape_debug()),
     };
-    EditError {
-        place: start..start + found.len(),
-        why,
-    }
+    EditError { place: start..start + found.len(), why }
 }
 
 fn is_letter(letter: char) -> bool {
@@ -195,9 +178,7 @@ fn sign(input: &mut Input<'_>, sign: &'static str) -> Parsed<()> {
 /// Returns the name that is most like a misspelled one.
 fn nearest<'a>(typed: &str, names: impl Iterator<Item = &'a str>) -> &'a str {
     let likeness = |name: &&str| strsim::jaro_winkler(&typed.to_lowercase(), name);
-    names
-        .max_by(|one, other| likeness(one).total_cmp(&likeness(other)))
-        .unwrap_or_default()
+    names.max_by(|one, other| likeness(one).total_cmp(&likeness(other))).unwrap_or_default()
 }
 
 fn all_edits(input: &mut Input<'_>) -> Parsed<Edits> {
@@ -216,17 +197,11 @@ fn all_edits(input: &mut Input<'_>) -> Parsed<Edits> {
         let whole = body(input)?;
         let is_at_end = input.lines().next().is_none_or(|rest| rest.trim().is_empty());
         if !has_sign(input, ";")? && !is_at_end {
-            return Err(Problem::Wrong(expected(
-                input,
-                "An operator or the end of the edit must follow",
-            )));
+            return Err(Problem::Wrong(expected(input, "An operator or the end of the edit must follow")));
         }
         let Piece { operations, place, .. } = whole.of_kind(line.result(), &format!("“{name}”"))?;
         let Some(edit) = Edit::new(line, operations) else {
-            return wrong(
-                place,
-                format!("An edit may have {EDIT_OPERATIONS_MAX} values and operators."),
-            );
+            return wrong(place, format!("An edit may have {EDIT_OPERATIONS_MAX} values and operators."));
         };
         all.push(edit);
     }
@@ -234,9 +209,7 @@ fn all_edits(input: &mut Input<'_>) -> Parsed<Edits> {
 }
 
 fn body(input: &mut Input<'_>) -> Parsed<Piece> {
-    nested(input, |input| {
-        expression(operand).postfix(method).infix(operator).parse_next(input)
-    })
+    nested(input, |input| expression(operand).postfix(method).infix(operator).parse_next(input))
 }
 
 /// Reads a part inside another. The depth is limited, because each level takes room on the stack.
@@ -272,11 +245,7 @@ fn operand(input: &mut Input<'_>) -> Parsed<Piece> {
     } else {
         return Err(Problem::Wrong(expected(input, "A value must follow")));
     };
-    Ok(Piece {
-        operations,
-        kind,
-        place: start..input.current_token_start(),
-    })
+    Ok(Piece { operations, kind, place: start..input.current_token_start() })
 }
 
 fn value(line: Line, word: &str, place: Range<usize>) -> Parsed<(EditOperation, ValueKind)> {
@@ -297,15 +266,11 @@ fn value(line: Line, word: &str, place: Range<usize>) -> Parsed<(EditOperation, 
         return wrong(place, "Rust writes “!” for “not”.".to_owned());
     }
     let names = Vec::from_iter(arguments.iter().map(|(name, _)| *name));
-    let misspelled = ["true", "false"]
-        .into_iter()
-        .filter(|value| strsim::osa_distance(value, &word.to_lowercase()) <= 1);
+    let misspelled =
+        ["true", "false"].into_iter().filter(|value| strsim::osa_distance(value, &word.to_lowercase()) <= 1);
     let nearest = nearest(word, names.iter().copied().chain(misspelled));
     let (line, names) = (line.name(), names.join(", "));
-    wrong(
-        place,
-        format!("“{line}” knows no “{word}”. Did you mean “{nearest}”? Its arguments are “{names}”."),
-    )
+    wrong(place, format!("“{line}” knows no “{word}”. Did you mean “{nearest}”? Its arguments are “{names}”."))
 }
 
 /// Reads the rest of `if a { b } else { c }`, or of `if a { b } else if …`.
@@ -318,18 +283,9 @@ fn choice(input: &mut Input<'_>) -> Parsed<(Vec<EditOperation>, ValueKind)> {
     let condition = body(input)?.of_kind(ValueKind::Bool, "“if”")?;
     let then = block(input)?;
     sign(input, "else")?;
-    let otherwise = if input.trim_start().starts_with("if") {
-        nested(input, operand)?
-    } else {
-        block(input)?
-    };
+    let otherwise = if input.trim_start().starts_with("if") { nested(input, operand)? } else { block(input)? };
     let otherwise = otherwise.of_kind(then.kind, "Like the first branch, “else”")?;
-    let operations = [
-        condition.operations,
-        then.operations,
-        otherwise.operations,
-        vec![EditOperation::If],
-    ];
+    let operations = [condition.operations, then.operations, otherwise.operations, vec![EditOperation::If]];
     Ok((operations.concat(), then.kind))
 }
 
@@ -349,23 +305,13 @@ fn method<'a>(input: &mut Input<'a>) -> Parsed<Postfix<Input<'a>, Piece, Problem
         sign(input, "(")?;
         let whole = joined(left, operator, body(input)?)?;
         sign(input, ")")?;
-        Ok(Piece {
-            place: whole.place.start..input.current_token_start(),
-            ..whole
-        })
+        Ok(Piece { place: whole.place.start..input.current_token_start(), ..whole })
     }
     let (_, _, (name, place)) = (skip_spaces, ".", word).parse_next(input)?;
     match name {
-        "min" => Ok(Postfix(Binding::Whole as i64, |input, left| {
-            argument(input, left, Operator::Min)
-        })),
-        "max" => Ok(Postfix(Binding::Whole as i64, |input, left| {
-            argument(input, left, Operator::Max)
-        })),
-        _ => wrong(
-            place,
-            "Only “.min(…)” or “.max(…)” can follow a dot. All numbers are whole.".to_owned(),
-        ),
+        "min" => Ok(Postfix(Binding::Whole as i64, |input, left| argument(input, left, Operator::Min))),
+        "max" => Ok(Postfix(Binding::Whole as i64, |input, left| argument(input, left, Operator::Max))),
+        _ => wrong(place, "Only “.min(…)” or “.max(…)” can follow a dot. All numbers are whole.".to_owned()),
     }
 }
 
@@ -375,9 +321,7 @@ fn operator<'a>(input: &mut Input<'a>) -> Parsed<Infix<Input<'a>, Piece, Problem
     macro_rules! infix {
         ($grouping:ident, $operator:ident) => {{
             let (sign, binding) = spelling(Operator::$operator);
-            sign.value(Infix::$grouping(binding as i64, |_, left, right| {
-                joined(left, Operator::$operator, right)
-            }))
+            sign.value(Infix::$grouping(binding as i64, |_, left, right| joined(left, Operator::$operator, right)))
         }};
     }
     skip_spaces(input)?;

@@ -58,20 +58,11 @@ impl Serialize for Args<'_> {
 impl<W: Write> ChromeTrace<W> {
     /// Writes to `out`.
     pub fn new(out: W) -> ChromeTrace<W> {
-        ChromeTrace {
-            out,
-            written: 0,
-            processes: BTreeSet::new(),
-            open: BTreeMap::new(),
-        }
+        ChromeTrace { out, written: 0, processes: BTreeSet::new(), open: BTreeMap::new() }
     }
 
     fn write(&mut self, event: &TraceEvent<'_>) -> io::Result<()> {
-        let before = if self.written == 0 {
-            "{\"displayTimeUnit\":\"ms\",\"traceEvents\":[\n"
-        } else {
-            ",\n"
-        };
+        let before = if self.written == 0 { "{\"displayTimeUnit\":\"ms\",\"traceEvents\":[\n" } else { ",\n" };
         self.written += 1;
         self.out.write_all(before.as_bytes())?;
         serde_json::to_writer(&mut self.out, event)?;
@@ -84,16 +75,9 @@ impl<W: Write> TrackWriter for ChromeTrace<W> {
         let group = track.group();
         let event = event("M", track, Instant(0), "process_name");
         if self.processes.insert(group) {
-            self.write(&TraceEvent {
-                args: Args(&[("name", group.name())]),
-                ..event
-            })?;
+            self.write(&TraceEvent { args: Args(&[("name", group.name())]), ..event })?;
         }
-        self.write(&TraceEvent {
-            name: "thread_name",
-            args: Args(&[("name", &track.name())]),
-            ..event
-        })
+        self.write(&TraceEvent { name: "thread_name", args: Args(&[("name", &track.name())]), ..event })
     }
 
     fn begin(&mut self, track: Track, at: Instant, name: &str) -> io::Result<()> {
@@ -113,19 +97,12 @@ impl<W: Write> TrackWriter for ChromeTrace<W> {
     }
 
     fn mark(&mut self, track: Track, at: Instant, name: &str, note: (&'static str, &str)) -> io::Result<()> {
-        self.write(&TraceEvent {
-            s: Some("t"),
-            args: Args(&[note]),
-            ..event("i", track, at, name)
-        })
+        self.write(&TraceEvent { s: Some("t"), args: Args(&[note]), ..event("i", track, at, name) })
     }
 
     fn mark_all(&mut self, at: Instant, name: &str) -> io::Result<()> {
         let track = Track::Fault { lane: 0 };
-        self.write(&TraceEvent {
-            s: Some("g"),
-            ..event("i", track, at, name)
-        })
+        self.write(&TraceEvent { s: Some("g"), ..event("i", track, at, name) })
     }
 
     fn message(&mut self, end: &End<'_>) -> io::Result<()> {
@@ -135,22 +112,12 @@ impl<W: Write> TrackWriter for ChromeTrace<W> {
             args: Args(&notes),
             ..event("X", end.track, end.at, end.name)
         })?;
-        let arrow = |ph| TraceEvent {
-            cat: "message",
-            ..event(ph, end.track, end.at, "message")
-        };
+        let arrow = |ph| TraceEvent { cat: "message", ..event(ph, end.track, end.at, "message") };
         for id in end.leaves {
-            self.write(&TraceEvent {
-                id: Some(*id),
-                ..arrow("s")
-            })?;
+            self.write(&TraceEvent { id: Some(*id), ..arrow("s") })?;
         }
         match end.ends {
-            Some(id) => self.write(&TraceEvent {
-                id: Some(id),
-                bp: Some("e"),
-                ..arrow("f")
-            }),
+            Some(id) => self.write(&TraceEvent { id: Some(id), bp: Some("e"), ..arrow("f") }),
             None => Ok(()),
         }
     }
@@ -188,10 +155,7 @@ fn process_and_thread(track: Track) -> (u32, u32) {
         Track::Messages(node) => (1, 11 + 3 * u32::from(node.0)),
         Track::Missed(node) => (1, 12 + 3 * u32::from(node.0)),
         Track::Fault { lane } => (3, 1_000 + u32::from(lane)),
-        Track::Client { client, lane } => (
-            2,
-            1_000_000 + u32::from(client) * u32::from(LANES_MAX) + u32::from(lane),
-        ),
+        Track::Client { client, lane } => (2, 1_000_000 + u32::from(client) * u32::from(LANES_MAX) + u32::from(lane)),
     }
 }
 

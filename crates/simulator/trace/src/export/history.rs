@@ -40,13 +40,7 @@ struct Call {
 impl<W: Write> ClientHistory<W> {
     /// Writes to `out`.
     pub fn new(out: W) -> ClientHistory<W> {
-        ClientHistory {
-            out,
-            lines: 0,
-            idle: BTreeMap::new(),
-            processes_begun: 0,
-            open: BTreeMap::new(),
-        }
+        ClientHistory { out, lines: 0, idle: BTreeMap::new(), processes_begun: 0, open: BTreeMap::new() }
     }
 
     fn invoked(&mut self, at: Instant, client: u16, number: CallNumber, operation: Operation) -> io::Result<()> {
@@ -54,11 +48,7 @@ impl<W: Write> ClientHistory<W> {
             self.processes_begun += 1;
             self.processes_begun - 1
         });
-        let call = Call {
-            client,
-            process,
-            operation,
-        };
+        let call = Call { client, process, operation };
         self.write_line(at, "invoke", &call, "nil", None)?;
         // An earlier call with the same number never returns.
         self.open.insert(number, call);
@@ -113,11 +103,7 @@ impl<W: Write> Exporter for ClientHistory<W> {
     fn write_event(&mut self, event: &RunEvent) -> io::Result<()> {
         let at = event.at;
         match event.what {
-            RunEventKind::Invoked {
-                client,
-                call,
-                ref operation,
-            } => self.invoked(at, client, call, operation.clone()),
+            RunEventKind::Invoked { client, call, ref operation } => self.invoked(at, client, call, operation.clone()),
             RunEventKind::Returned { call, result, .. } => match result {
                 Ok(Answer::Pushed) => self.ended(at, "ok", call, "nil", None),
                 Ok(Answer::Qid(qid)) => self.ended(at, "ok", call, &qid.0.to_string(), None),

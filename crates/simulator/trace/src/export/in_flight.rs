@@ -45,11 +45,7 @@ pub(super) struct Missed<T> {
 
 impl<T: Clone> InFlight<T> {
     pub(super) fn new() -> InFlight<T> {
-        InFlight {
-            messages: BTreeMap::new(),
-            by_arrival: BTreeSet::new(),
-            overdue_max: OVERDUE_MAX,
-        }
+        InFlight { messages: BTreeMap::new(), by_arrival: BTreeSet::new(), overdue_max: OVERDUE_MAX }
     }
 
     /// Adds a message that is sent, unless its link loses it.
@@ -58,12 +54,7 @@ impl<T: Clone> InFlight<T> {
             return;
         };
         let arrives = Instant(again_at_us.unwrap_or(at_us).max(at_us));
-        let travelling = Travelling {
-            to,
-            arrives,
-            copies: 1 + u32::from(again_at_us.is_some()),
-            carried,
-        };
+        let travelling = Travelling { to, arrives, copies: 1 + u32::from(again_at_us.is_some()), carried };
         self.by_arrival.insert((arrives, message));
         if let Some(before) = self.messages.insert(message, travelling)
             && before.arrives != arrives
@@ -84,9 +75,7 @@ impl<T: Clone> InFlight<T> {
 
     /// Returns the data of a message.
     pub(super) fn carried(&mut self, message: MessageId) -> Option<&mut T> {
-        self.messages
-            .get_mut(&message)
-            .map(|travelling| &mut travelling.carried)
+        self.messages.get_mut(&message).map(|travelling| &mut travelling.carried)
     }
 
     /// Notes that a person held, released, duplicated, dropped or delivered a message.
@@ -142,34 +131,20 @@ impl<T: Clone> InFlight<T> {
     }
 
     fn forget(&mut self, message: MessageId) -> Option<Missed<T>> {
-        let Travelling {
-            to, arrives, carried, ..
-        } = self.messages.remove(&message)?;
+        let Travelling { to, arrives, carried, .. } = self.messages.remove(&message)?;
         self.by_arrival.remove(&(arrives, message));
-        Some(Missed {
-            message,
-            to,
-            arrives,
-            carried,
-        })
+        Some(Missed { message, to, arrives, carried })
     }
 }
 
-const MESSAGE_MIN: MessageId = MessageId {
-    from: NodeId(0),
-    boot: 0,
-    number: 0,
-};
+const MESSAGE_MIN: MessageId = MessageId { from: NodeId(0), boot: 0, number: 0 };
 
 /// Returns the message whose arrival at its receiver's host this event reports.
 pub(super) fn received_message(event: &NodeEvent) -> Option<MessageId> {
     match event {
         NodeEvent::Received { message } => Some(*message),
         // Another message came under this one's name.
-        NodeEvent::Dropped {
-            why: DropReason::WrongSender { .. },
-            ..
-        } => None,
+        NodeEvent::Dropped { why: DropReason::WrongSender { .. }, .. } => None,
         NodeEvent::Dropped { message, .. } => *message,
         _ => None,
     }
@@ -182,18 +157,11 @@ mod tests {
     const NODE: NodeId = NodeId(2);
 
     fn message(number: u64) -> MessageId {
-        MessageId {
-            from: NodeId(1),
-            boot: 1,
-            number,
-        }
+        MessageId { from: NodeId(1), boot: 1, number }
     }
 
     fn arrives(at_us: u64) -> Fate {
-        Fate::Arrives {
-            at_us,
-            again_at_us: None,
-        }
+        Fate::Arrives { at_us, again_at_us: None }
     }
 
     #[test]
@@ -211,10 +179,7 @@ mod tests {
     #[test]
     fn a_message_that_arrives_twice_is_known_twice() {
         let mut in_flight = InFlight::new();
-        let twice = Fate::Arrives {
-            at_us: 5,
-            again_at_us: Some(9),
-        };
+        let twice = Fate::Arrives { at_us: 5, again_at_us: Some(9) };
         in_flight.send(message(1), NODE, twice, 'a');
         in_flight.send(message(2), NODE, arrives(5), 'b');
         in_flight.alter(message(2), MessageAction::Duplicate, Instant(1));
@@ -240,11 +205,7 @@ mod tests {
         in_flight.send(message(3), NODE, arrives(100), ());
         in_flight.send(message(4), NODE, arrives(20), ());
         in_flight.alter(message(4), MessageAction::Hold, Instant(5));
-        let gone: Vec<u64> = in_flight
-            .crash(NODE, Instant(50))
-            .iter()
-            .map(|missed| missed.message.number)
-            .collect();
+        let gone: Vec<u64> = in_flight.crash(NODE, Instant(50)).iter().map(|missed| missed.message.number).collect();
         assert_eq!(gone, [1, 4]);
         assert!(in_flight.arrive(message(2)).is_some() && in_flight.arrive(message(3)).is_some());
     }
@@ -257,17 +218,11 @@ mod tests {
         in_flight.send(message(1), NODE, arrives(1_000), ());
         in_flight.send(message(2), NODE, arrives(30), ());
         in_flight.send(message(3), NODE, arrives(20), ());
-        assert_eq!(
-            in_flight.trim(Instant(100)).map(|missed| missed.message),
-            Some(message(3))
-        );
+        assert_eq!(in_flight.trim(Instant(100)).map(|missed| missed.message), Some(message(3)));
         assert!(in_flight.trim(Instant(100)).is_none());
         in_flight.send(message(4), NODE, arrives(1_000), ());
         in_flight.send(message(5), NODE, arrives(1_000), ());
-        assert_eq!(
-            in_flight.trim(Instant(100)).map(|missed| missed.message),
-            Some(message(2))
-        );
+        assert_eq!(in_flight.trim(Instant(100)).map(|missed| missed.message), Some(message(2)));
         assert!(in_flight.trim(Instant(100)).is_none(), "the others are not overdue");
     }
 }

@@ -51,11 +51,7 @@ struct ExactNumbers;
 
 impl Formatter for ExactNumbers {
     fn write_u64<W: ?Sized + Write>(&mut self, writer: &mut W, value: u64) -> io::Result<()> {
-        if value > EXACT_MAX {
-            write!(writer, "\"{value}\"")
-        } else {
-            CompactFormatter.write_u64(writer, value)
-        }
+        if value > EXACT_MAX { write!(writer, "\"{value}\"") } else { CompactFormatter.write_u64(writer, value) }
     }
 
     fn write_i64<W: ?Sized + Write>(&mut self, writer: &mut W, value: i64) -> io::Result<()> {

@@ -28,20 +28,13 @@ type Clock = BTreeMap<NodeId, u64>;
 impl<W: Write> Shiviz<W> {
     /// Writes to `out`.
     pub fn new(out: W) -> Shiviz<W> {
-        Shiviz {
-            out,
-            clocks: BTreeMap::new(),
-            in_flight: InFlight::new(),
-        }
+        Shiviz { out, clocks: BTreeMap::new(), in_flight: InFlight::new() }
     }
 
     fn write_entry(&mut self, node: NodeId, text: &str) -> io::Result<()> {
         let clock = self.clocks.entry(node).or_default();
         *clock.entry(node).or_default() += 1;
-        let known: Vec<String> = clock
-            .iter()
-            .map(|(id, count)| format!("\"{}\": {count}", host(*id)))
-            .collect();
+        let known: Vec<String> = clock.iter().map(|(id, count)| format!("\"{}\": {count}", host(*id))).collect();
         // An event is one line. Readers differ in what ends a line, so all such characters are replaced.
         let text = text.replace(ends_a_line, " ");
         writeln!(self.out, "{} {{{}}}\n{text}", host(node), known.join(", "))

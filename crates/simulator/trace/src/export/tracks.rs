@@ -261,12 +261,7 @@ impl<T: TrackWriter> Tracks<T> {
                 }
                 self.mark(node, at, &event.to_string(), ("paper", event.paper()))
             }
-            NodeEvent::Sent {
-                message,
-                to,
-                summary,
-                fate,
-            } => self.sent(at, *message, *to, *summary, *fate),
+            NodeEvent::Sent { message, to, summary, fate } => self.sent(at, *message, *to, *summary, *fate),
             reported => match received_message(reported) {
                 Some(message) => self.arrived(at, node, message, reported),
                 None => {
@@ -296,11 +291,7 @@ impl<T: TrackWriter> Tracks<T> {
         let arrows: Vec<u64> = (1..=copies).map(|copy| self.arrows + copy).collect();
         self.arrows += copies;
         let name = format!("{became}{summary}");
-        let mut notes = vec![
-            ("message", name_of(message)),
-            ("to", to.to_string()),
-            ("sent_at_us", at.0.to_string()),
-        ];
+        let mut notes = vec![("message", name_of(message)), ("to", to.to_string()), ("sent_at_us", at.0.to_string())];
         match fate {
             Fate::Arrives { at_us, .. } => notes.push(("arrives_at_us", at_us.to_string())),
             Fate::Lost => notes.push(("fate", "lost".to_owned())),
@@ -329,11 +320,8 @@ impl<T: TrackWriter> Tracks<T> {
             Some(flight) => name += &flight.summary.to_string(),
             None => name += "an unknown message, sent before this export begins or very long ago",
         }
-        let notes = [
-            ("message", name_of(message)),
-            ("from", message.from.to_string()),
-            ("taken_at_us", at.0.to_string()),
-        ];
+        let notes =
+            [("message", name_of(message)), ("from", message.from.to_string()), ("taken_at_us", at.0.to_string())];
         // Viewers draw an arrow that points back in time in the wrong direction.
         let not_before = flight.map_or(at, |flight| flight.left.max(at));
         self.message(Track::Messages(node), not_before, &name, (&[], arrow), &notes)?;
@@ -369,14 +357,7 @@ impl<T: TrackWriter> Tracks<T> {
         let free_from = self.free_from.entry(track).or_insert(at);
         let at = at.max(*free_from);
         *free_from = Instant(at.0 + MESSAGE_US);
-        let end = End {
-            track,
-            at,
-            name,
-            leaves,
-            ends,
-            notes,
-        };
+        let end = End { track, at, name, leaves, ends, notes };
         self.writer.message(&end)?;
         Ok(Instant(at.0 + MESSAGE_US))
     }
@@ -384,11 +365,8 @@ impl<T: TrackWriter> Tracks<T> {
     /// Begins a slice in the first free lane.
     fn begin_in_lane(&mut self, at: Instant, lane: impl Fn(u16) -> Track, name: &str) -> io::Result<Track> {
         let free = (0..LANES_MAX).map(lane).find(|track| !self.taken.contains(track));
-        let too_many = || {
-            io::Error::other(format!(
-                "this format has no room for over {LANES_MAX} calls or faults at once"
-            ))
-        };
+        let too_many =
+            || io::Error::other(format!("this format has no room for over {LANES_MAX} calls or faults at once"));
         let track = free.ok_or_else(too_many)?;
         self.taken.insert(track);
         self.name(track)?;
@@ -432,13 +410,7 @@ impl<T: TrackWriter> Exporter for Tracks<T> {
         self.last = self.last.max(at);
         match &event.what {
             RunEventKind::Reported { node, event: reported } => self.write_event(at, *node, reported),
-            RunEventKind::Started {
-                node,
-                recovery,
-                role,
-                membership,
-                ..
-            } => {
+            RunEventKind::Started { node, recovery, role, membership, .. } => {
                 self.memberships.insert(*node, membership.clone());
                 self.mark(*node, at, &event.what.to_string(), NO_NOTE)?;
                 self.set_role(*node, at, Some((*role, recovery.hard_state.term)))
@@ -451,11 +423,7 @@ impl<T: TrackWriter> Exporter for Tracks<T> {
                 Ok(())
             }
             RunEventKind::FaultEnded { fault } => self.end_fault(*fault, at),
-            RunEventKind::Invoked {
-                client,
-                call,
-                operation,
-            } => {
+            RunEventKind::Invoked { client, call, operation } => {
                 self.end_call(*call, at, "none")?;
                 let client = *client;
                 let track = self.begin_in_lane(at, |lane| Track::Client { client, lane }, &operation.short())?;

@@ -49,11 +49,7 @@ impl Ablations {
 
     /// Returns the edits that the nodes follow at an instant.
     pub fn edits_at(&self, at: Instant) -> Edits {
-        if self.edited_since <= at {
-            self.edits.clone()
-        } else {
-            Edits::default()
-        }
+        if self.edited_since <= at { self.edits.clone() } else { Edits::default() }
     }
 
     /// Adds rules that were switched off at these instants.

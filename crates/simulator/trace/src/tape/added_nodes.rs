@@ -15,10 +15,7 @@ impl Tape {
 
     /// Returns an unknown node whose message holds up the replay. Usually its first segment is about to arrive.
     pub fn awaited_node(&self) -> Option<NodeId> {
-        let mut senders = self
-            .slots
-            .iter()
-            .filter_map(|slot| Some(slot.current()?.next_message()?.from));
+        let mut senders = self.slots.iter().filter_map(|slot| Some(slot.current()?.next_message()?.from));
         senders.find(|id| self.known_slot(*id).is_none() && !self.unrecorded.contains(id))
     }
 
@@ -31,10 +28,7 @@ impl Tape {
 
     /// Reports whether a message is missing in the replay of its sender, although that boot is replayed to its end.
     pub fn lacks_cause_of(&self, message: MessageId) -> bool {
-        let mut boots = self
-            .known_slot(message.from)
-            .into_iter()
-            .flat_map(|slot| &slot.incarnations);
+        let mut boots = self.known_slot(message.from).into_iter().flat_map(|slot| &slot.incarnations);
         boots.any(|one| one.boot() == message.boot && one.is_over() && one.messages_sent() < message.number)
     }
 
@@ -47,8 +41,7 @@ impl Tape {
             slot.added = slot.added.min(Some(at));
         }
         let last = self.slots.last().map_or(0, |slot| slot.id.0);
-        self.slots
-            .extend((last..id.0).map(|before| NodeSlot::new(NodeId(before + 1), Some(at))));
+        self.slots.extend((last..id.0).map(|before| NodeSlot::new(NodeId(before + 1), Some(at))));
     }
 
     pub(super) fn slots_at(&self, at: Instant) -> impl Iterator<Item = &NodeSlot> {
@@ -64,13 +57,7 @@ impl Tape {
 
 impl NodeSlot {
     pub(super) fn new(id: NodeId, added: Option<Instant>) -> NodeSlot {
-        NodeSlot {
-            id,
-            added,
-            incarnations: Vec::new(),
-            current: 0,
-            changes: Vec::new(),
-        }
+        NodeSlot { id, added, incarnations: Vec::new(), current: 0, changes: Vec::new() }
     }
 
     pub(super) fn has_segments(&self) -> bool {

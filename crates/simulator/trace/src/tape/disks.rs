@@ -45,16 +45,9 @@ impl DiskState {
 
     /// Returns the segments that give another tape the same disk.
     pub fn segments(&self, at: Instant) -> Vec<TapeSegment> {
-        let holds = |node: &Node| TapeSegment::Down {
-            at,
-            starts_as: Some(node.save()),
-        };
+        let holds = |node: &Node| TapeSegment::Down { at, starts_as: Some(node.save()) };
         match &self.forgot {
-            Some(forgot) => vec![
-                holds(forgot),
-                TapeSegment::Down { at, starts_as: None },
-                holds(&self.starts_as),
-            ],
+            Some(forgot) => vec![holds(forgot), TapeSegment::Down { at, starts_as: None }, holds(&self.starts_as)],
             None => vec![holds(&self.starts_as)],
         }
     }
@@ -75,10 +68,7 @@ impl Tape {
         let is_since =
             |change: &&DiskChange| change.at <= at && latest.is_none_or(|latest| change.boot >= latest.boot());
         let Some(change) = slot.changes.iter().rev().find(is_since) else {
-            return Some(DiskState {
-                starts_as: left()?,
-                forgot: None,
-            });
+            return Some(DiskState { starts_as: left()?, forgot: None });
         };
         let load = |state: &Rc<StoredChunks>| Node::load(&state.bytes()).ok();
         let before = || change.forgot.as_ref().map_or_else(left, load);
@@ -87,10 +77,7 @@ impl Tape {
             Some(state) => load(state),
             None => forgot.as_ref().and_then(wiped_node),
         };
-        Some(DiskState {
-            starts_as: starts_as?,
-            forgot,
-        })
+        Some(DiskState { starts_as: starts_as?, forgot })
     }
 
     /// Returns hashes of all that a branch starts from: the nodes that run at an instant, and the disks of the others.
@@ -142,10 +129,7 @@ impl Tape {
 impl DiskChange {
     /// Returns the segment that gives the same change to a tape that has the earlier changes.
     pub(super) fn segment(&self) -> TapeSegment {
-        TapeSegment::Down {
-            at: self.at,
-            starts_as: self.starts_as.as_ref().map(|state| state.bytes()),
-        }
+        TapeSegment::Down { at: self.at, starts_as: self.starts_as.as_ref().map(|state| state.bytes()) }
     }
 
     fn release(self, store: &mut Store) {
@@ -163,20 +147,12 @@ impl NodeSlot {
     pub(super) fn is_wiped(&self) -> bool {
         let last = self.incarnations.last();
         let is_since = |change: &&DiskChange| last.is_none_or(|last| change.boot >= last.boot());
-        self.changes
-            .last()
-            .filter(is_since)
-            .is_some_and(|change| change.is_wiped)
+        self.changes.last().filter(is_since).is_some_and(|change| change.is_wiped)
     }
 
     /// Notes that all changes so far precede a boot. A file reports lost storage under the number of the boot that has found it so.
     pub(super) fn put_disk_changes_before(&mut self, boot: u32) {
-        for change in self
-            .changes
-            .iter_mut()
-            .rev()
-            .take_while(|change| change.boot >= boot.max(1))
-        {
+        for change in self.changes.iter_mut().rev().take_while(|change| change.boot >= boot.max(1)) {
             change.boot = boot.saturating_sub(1);
         }
     }

@@ -77,11 +77,7 @@ impl Incarnation {
     pub(super) fn begin(boot: u32, origin: Origin, at: Instant, store: &mut Store) -> Result<Incarnation, BeginError> {
         let mut outbox = NodeOutbox::default();
         let (node, recovery, durability) = match origin {
-            Origin::Disk {
-                config,
-                files,
-                durability,
-            } => {
+            Origin::Disk { config, files, durability } => {
                 let files = [&files[0][..], &files[1]];
                 let (node, recovery) = Node::boot(*config, files, at, &mut outbox).map_err(BeginError::Boot)?;
                 (node, Some(recovery), durability)
@@ -290,11 +286,7 @@ impl Incarnation {
     }
 
     fn store_state(&mut self, node: &Node, at: Instant, store: &mut Store) {
-        self.states.push_back(State {
-            after: self.done,
-            at,
-            chunks: store.add(&node.save()),
-        });
+        self.states.push_back(State { after: self.done, at, chunks: store.add(&node.save()) });
     }
 
     /// Rebuilds the node as it was at an instant, if it ran then.
@@ -323,19 +315,14 @@ impl Incarnation {
             return self.states.front().map_or(0, |state| state.after);
         };
         let steps = segment.steps();
-        let later = steps
-            .iter()
-            .position(|step| step.at().is_some_and(|instant| instant > at));
+        let later = steps.iter().position(|step| step.at().is_some_and(|instant| instant > at));
         (segment.first + later.unwrap_or(segment.count)).min(self.done)
     }
 
     /// Rebuilds the node as it was after so many steps.
     pub(super) fn node_after(&self, steps: usize) -> Option<Node> {
         let steps = steps.min(self.done);
-        let position = self
-            .states
-            .partition_point(|state| state.after <= steps)
-            .checked_sub(1)?;
+        let position = self.states.partition_point(|state| state.after <= steps).checked_sub(1)?;
         let mut replay = Stretch::new(self, position).replay()?;
         for _ in self.states[position].after..steps {
             replay.advance(Instant::NEVER);
@@ -383,10 +370,7 @@ impl Incarnation {
         if let Some(at) = self.ended.filter(|ended| self.has_ended && *ended <= until) {
             slices.push_back(Slice::Ended { at });
         }
-        Some(IncarnationReader {
-            boot: self.boot,
-            slices,
-        })
+        Some(IncarnationReader { boot: self.boot, slices })
     }
 
     /// Calls `visit` with each message that reached this node's host after `at` and may have left its sender before.
@@ -394,9 +378,7 @@ impl Incarnation {
     pub(super) fn arriving_after(&self, at: Instant, mut visit: impl FnMut(raft_core::NodeId, &[u8])) {
         const TRANSIT_MAX: Duration = Duration::from_millis(1_000);
         let first = self.steps_until(at);
-        let position = self
-            .segments
-            .partition_point(|segment| segment.first + segment.count <= first);
+        let position = self.segments.partition_point(|segment| segment.first + segment.count <= first);
         for segment in self.segments.range(position..) {
             if segment.from > at + TRANSIT_MAX {
                 return;
@@ -411,20 +393,12 @@ impl Incarnation {
 
     /// Returns the nearest instant after `at`, or before it, with a step, the start or the end.
     pub(super) fn neighbour(&self, at: Instant, later: bool) -> Option<Instant> {
-        let edges = [Some(self.started), self.ended.filter(|_| self.has_ended)]
-            .into_iter()
-            .flatten();
+        let edges = [Some(self.started), self.ended.filter(|_| self.has_ended)].into_iter().flatten();
         let position = self.segments.partition_point(|segment| segment.from <= at);
-        let near = self
-            .segments
-            .range(position.saturating_sub(2)..(position + 2).min(self.segments.len()));
+        let near = self.segments.range(position.saturating_sub(2)..(position + 2).min(self.segments.len()));
         let steps = near.flat_map(|segment| segment.steps().iter().filter_map(Step::at).collect::<Vec<_>>());
         let all = edges.chain(steps);
-        if later {
-            all.filter(|instant| *instant > at).min()
-        } else {
-            all.filter(|instant| *instant < at).max()
-        }
+        if later { all.filter(|instant| *instant > at).min() } else { all.filter(|instant| *instant < at).max() }
     }
 
     /// Drops what is only needed for instants before `at`. Returns the instant from which on everything can be rebuilt.
@@ -434,10 +408,7 @@ impl Incarnation {
             store.release(state.chunks);
         }
         let first = self.states.front().map_or(0, |state| state.after);
-        while let Some(segment) = self
-            .segments
-            .pop_front_if(|segment| segment.first + segment.count <= first)
-        {
+        while let Some(segment) = self.segments.pop_front_if(|segment| segment.first + segment.count <= first) {
             store.subtract_bytes(segment.bytes.len());
         }
         self.states.front().map_or(self.started, |state| state.at).min(at)

@@ -83,9 +83,7 @@ impl Slice {
                     StartState::Origin(origin) => origin,
                 },
             },
-            Slice::Steps {
-                bytes, skipped, count, ..
-            } => {
+            Slice::Steps { bytes, skipped, count, .. } => {
                 let steps: Vec<Step> = codec::decode(&bytes).unwrap_or_default();
                 TapeSegment::Steps(steps.into_iter().skip(skipped).take(count).collect())
             }
@@ -102,12 +100,7 @@ impl Slice {
                 StartState::Origin(Origin::Disk { files, .. }) => files.iter().map(Vec::len).sum(),
             },
             Slice::Steps { bytes, .. } => bytes.len(),
-            Slice::Down {
-                segment: TapeSegment::Down {
-                    starts_as: Some(state), ..
-                },
-                ..
-            } => state.len(),
+            Slice::Down { segment: TapeSegment::Down { starts_as: Some(state), .. }, .. } => state.len(),
             Slice::Ended { .. } | Slice::Down { .. } => 0,
         }
     }
@@ -117,10 +110,7 @@ impl IncarnationReader {
     /// Returns a reader of the changes of a member's disk while the member is down.
     pub(super) fn down(boot: u32, at: Instant, segments: impl IntoIterator<Item = TapeSegment>) -> IncarnationReader {
         let slices = segments.into_iter().map(|segment| Slice::Down { at, segment });
-        IncarnationReader {
-            boot,
-            slices: slices.collect(),
-        }
+        IncarnationReader { boot, slices: slices.collect() }
     }
 }
 
@@ -128,12 +118,7 @@ impl TapeReader {
     /// Adds a member with its incarnations, in their order.
     pub(super) fn add(&mut self, id: NodeId, incarnations: VecDeque<IncarnationReader>) {
         self.remaining += incarnations.iter().map(|one| one.slices.len()).sum::<usize>();
-        let mut slot = NodeSlot {
-            id,
-            incarnations,
-            last: Instant(0),
-            reached: Instant(0),
-        };
+        let mut slot = NodeSlot { id, incarnations, last: Instant(0), reached: Instant(0) };
         slot.advance();
         self.slots.push(slot);
     }
@@ -191,10 +176,7 @@ impl FromIterator<NodeSegment> for TapeReader {
         for NodeSegment { node, boot, segment } in segments {
             let reached = reached.entry(node).or_default();
             let slice = match segment {
-                TapeSegment::Began { origin, at } => Slice::Began {
-                    at,
-                    state: StartState::Origin(origin),
-                },
+                TapeSegment::Began { origin, at } => Slice::Began { at, state: StartState::Origin(origin) },
                 TapeSegment::Ended { at } => Slice::Ended { at },
                 TapeSegment::Down { at, .. } => Slice::Down { at, segment },
                 TapeSegment::Steps(steps) => Slice::Steps {
@@ -209,16 +191,11 @@ impl FromIterator<NodeSegment> for TapeReader {
             let incarnations = slots.entry(node).or_default();
             match incarnations.back_mut().filter(|incarnation| incarnation.boot == boot) {
                 Some(incarnation) => incarnation.slices.push_back(slice),
-                None => incarnations.push_back(IncarnationReader {
-                    boot,
-                    slices: VecDeque::from([slice]),
-                }),
+                None => incarnations.push_back(IncarnationReader { boot, slices: VecDeque::from([slice]) }),
             }
         }
         let mut reader = TapeReader::default();
-        slots
-            .into_iter()
-            .for_each(|(id, incarnations)| reader.add(id, incarnations));
+        slots.into_iter().for_each(|(id, incarnations)| reader.add(id, incarnations));
         reader
     }
 }
@@ -241,11 +218,7 @@ impl Iterator for TapeReader {
         };
         slot.last = last.map_or(slot.last, |at| at.max(slot.last));
         slot.advance();
-        Some(NodeSegment {
-            node: slot.id,
-            boot,
-            segment,
-        })
+        Some(NodeSegment { node: slot.id, boot, segment })
     }
 }
 
@@ -260,13 +233,7 @@ impl NodeSlot {
         while self.incarnations.pop_front_if(|one| one.slices.is_empty()).is_some() {}
         if let Some(slice) = self.incarnations.front().and_then(|one| one.slices.front()) {
             self.reached = self.reached.max(slice.at());
-            if !matches!(
-                slice,
-                Slice::Steps {
-                    flushes_first: true,
-                    ..
-                }
-            ) {
+            if !matches!(slice, Slice::Steps { flushes_first: true, .. }) {
                 self.last = self.last.max(slice.at());
             }
         }

@@ -31,11 +31,7 @@ pub(super) struct StoredChunks {
 impl Store {
     /// Starts an empty store. If `is_enabled` is false, the owner stores nothing in it.
     pub(super) fn new(is_enabled: bool) -> Store {
-        Store {
-            is_enabled,
-            chunks: BTreeSet::new(),
-            bytes: 0,
-        }
+        Store { is_enabled, chunks: BTreeSet::new(), bytes: 0 }
     }
 
     /// Reports whether anything is to be stored.

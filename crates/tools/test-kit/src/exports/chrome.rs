@@ -99,19 +99,12 @@ impl Reader for Chrome {
         let mut threads = BTreeSet::new();
         for (process, thread) in self.named.keys() {
             assert!(self.processes.contains(process));
-            assert!(
-                !self.processes.contains(thread) && threads.insert(thread),
-                "{thread} is one thread"
-            );
+            assert!(!self.processes.contains(thread) && threads.insert(thread), "{thread} is one thread");
         }
         let mut order: Vec<usize> = (0..self.events.len()).collect();
         order.sort_by_key(|position| {
             let event = &self.events[*position];
-            let key = if event.ph == 'X' {
-                u64::MAX - event.dur
-            } else {
-                u64::MAX
-            };
+            let key = if event.ph == 'X' { u64::MAX - event.dur } else { u64::MAX };
             (event.ts, key)
         });
         // The open slices of each thread, and the slice in which each arrow begins.
@@ -155,11 +148,7 @@ impl Reader for Chrome {
             let fate = fate.as_deref();
             fate == Some("lost") || fate == Some("cut")
         });
-        assert_eq!(
-            lost.count() as u64,
-            counts.lost,
-            "what is lost has a slice, and is marked"
-        );
+        assert_eq!(lost.count() as u64, counts.lost, "what is lost has a slice, and is marked");
         let nodes = self.named.values().filter(|name| name.ends_with(", messages"));
         assert_eq!(nodes.count(), counts.nodes.len());
     }

@@ -54,10 +54,7 @@ impl Reader for Processes {
             ("ok", Some((asked, of_asked, pushed))) => {
                 assert_eq!((&f, &of), (&asked, &of_asked), "{line}");
                 let nothing = ["pop", "top"].contains(&f.as_str());
-                assert!(
-                    f == "push" && told == pushed || f != "push" && (told != "nil" || nothing),
-                    "{line}"
-                );
+                assert!(f == "push" && told == pushed || f != "push" && (told != "nil" || nothing), "{line}");
             }
             ("refused" | "info", Some(asked)) => {
                 assert_eq!((f, of, told), asked, "{line}");

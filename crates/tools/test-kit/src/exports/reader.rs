@@ -39,10 +39,7 @@ impl Counts {
             RunEventKind::Reported { node, event: reported } => {
                 self.nodes.insert(*node);
                 match reported {
-                    NodeEvent::Sent {
-                        fate: Fate::Arrives { again_at_us, .. },
-                        ..
-                    } => {
+                    NodeEvent::Sent { fate: Fate::Arrives { again_at_us, .. }, .. } => {
                         self.sent += 1;
                         self.arrivals += 1 + u64::from(again_at_us.is_some());
                     }
@@ -100,10 +97,7 @@ pub struct ByLine<F> {
 
 impl<F: FnMut(&str)> ByLine<F> {
     pub fn new(read: F) -> ByLine<F> {
-        ByLine {
-            begun: Vec::new(),
-            read,
-        }
+        ByLine { begun: Vec::new(), read }
     }
 }
 

@@ -49,9 +49,7 @@ pub(super) fn make(tree: &Path, origin: &Origin, folder: &Path) -> Result<PathBu
     pack(&data, &[".".into()], origin, &parts.join("data.tar.gz"))?;
     let package = folder.join(format!("ftq_{VERSION}_{}.deb", architecture()));
     let mut ar = Command::new("ar");
-    ar.arg("rcD")
-        .arg(&package)
-        .args(["debian-binary", "control.tar.gz", "data.tar.gz"]);
+    ar.arg("rcD").arg(&package).args(["debian-binary", "control.tar.gz", "data.tar.gz"]);
     run(ar.current_dir(&parts), "packing with ar")?;
     files::remove(&parts)?;
     Ok(package)
@@ -61,9 +59,7 @@ pub(super) fn make(tree: &Path, origin: &Origin, folder: &Path) -> Result<PathBu
 fn lay_out(tree: &Path, origin: &Origin, usr: &Path) -> Result<()> {
     for path in files::list(tree)? {
         // Debian's zsh reads completions from another folder.
-        let there = path
-            .to_string_lossy()
-            .replace("zsh/site-functions", "zsh/vendor-completions");
+        let there = path.to_string_lossy().replace("zsh/site-functions", "zsh/vendor-completions");
         copy(&tree.join(&path), &usr.join(there))?;
     }
     let doc = usr.join("share/doc/ftq");
@@ -99,10 +95,7 @@ pub(super) fn check(package: &Path) -> Result<()> {
         return Ok(());
     }
     let mut lintian = Command::new("lintian");
-    run(
-        lintian.args(["--allow-root", "--fail-on", "error"]).arg(package),
-        "lintian",
-    )
+    run(lintian.args(["--allow-root", "--fail-on", "error"]).arg(package), "lintian")
 }
 
 /// Returns Debian's name for this machine's processor.

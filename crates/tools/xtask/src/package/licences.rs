@@ -12,16 +12,8 @@ use crate::{static_program, tools};
 
 /// The code in `ftq` that no crate brings a licence file for.
 const OTHER_CODE: [[&str; 3]; 3] = [
-    [
-        "musl, the C library",
-        "MIT",
-        "Rich Felker and the other contributors to musl",
-    ],
-    [
-        "libunwind of LLVM",
-        "Apache-2.0 WITH LLVM-exception",
-        "The LLVM Project contributors",
-    ],
+    ["musl, the C library", "MIT", "Rich Felker and the other contributors to musl"],
+    ["libunwind of LLVM", "Apache-2.0 WITH LLVM-exception", "The LLVM Project contributors"],
     ["SQLite", "public domain", "The SQLite developers"],
 ];
 
@@ -40,11 +32,7 @@ pub(crate) fn write(workspace: &Workspace, folder: &Path) -> Result<()> {
 pub(super) fn check(workspace: &Workspace) -> Result<()> {
     let cargo_deny = tools::ensure_cargo_deny(workspace)?;
     for (folder, target, features) in [
-        (
-            "cli",
-            &*static_program::target(),
-            &["--features", "evaluate,aws-lc"][..],
-        ),
+        ("cli", &*static_program::target(), &["--features", "evaluate,aws-lc"][..]),
         ("browser/page", WASM_TARGET, &["--features", "split"]),
         ("browser/recorder", WASM_TARGET, &["--features", "split"]),
         ("own-raft/viewer", WASM_TARGET, &[]),

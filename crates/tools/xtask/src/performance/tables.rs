@@ -32,11 +32,7 @@ const PAGE: [(&str, &str, f64); 17] = [
     ("push_ms", "a push, ms", 1.0),
     ("push_recorded_ms", "a recorded push, ms", 1.0),
     ("push_floor_ms", "the floor of a push, ms", 1.0),
-    (
-        "pushes_in_flight_per_s",
-        "recorded pushes a second, many in flight",
-        1.0,
-    ),
+    ("pushes_in_flight_per_s", "recorded pushes a second, many in flight", 1.0),
     ("idle_cores", "the idle page, % of a processor", 100.0),
     ("idle_nodes_cores", "its Workers alone, % of a processor", 100.0),
     ("first_download_kb", "up to the first leader, kB", 1.0),
@@ -47,21 +43,9 @@ const PAGE: [(&str, &str, f64); 17] = [
     ("whole_site_kb", "the whole site, kB", 1.0),
     ("link_median", "the median link to an episode, characters", 1.0),
     ("link_largest", "the longest link to an episode, characters", 1.0),
-    (
-        "episode_plays_far_ms",
-        "until a linked election plays on a slow line, ms",
-        1.0,
-    ),
-    (
-        "what_if_plays_far_ms",
-        "until a linked what-if plays on a slow line, ms",
-        1.0,
-    ),
-    (
-        "slow_motion_frames_per_s",
-        "an election in slow motion, frames a second",
-        1.0,
-    ),
+    ("episode_plays_far_ms", "until a linked election plays on a slow line, ms", 1.0),
+    ("what_if_plays_far_ms", "until a linked what-if plays on a slow line, ms", 1.0),
+    ("slow_motion_frames_per_s", "an election in slow motion, frames a second", 1.0),
 ];
 
 /// Returns a section for each part.
@@ -99,14 +83,8 @@ pub(super) fn headlines(runs: &Runs) -> Result<String> {
 }
 
 fn core(run: &Value) -> Result<String> {
-    const KEYS: [&str; 6] = [
-        "bare_per_s",
-        "bare_omnipaxos_ratio",
-        "bare_ratio",
-        "ours_per_s",
-        "omnipaxos_ratio",
-        "ratio",
-    ];
+    const KEYS: [&str; 6] =
+        ["bare_per_s", "bare_omnipaxos_ratio", "bare_ratio", "ours_per_s", "omnipaxos_ratio", "ratio"];
     let mut text = head(
         "nodes | batch | bare, commits a second | × OmniPaxos | × raft-rs | hosted, commits a second | × OmniPaxos | × raft-rs",
     );
@@ -140,10 +118,8 @@ fn servers(run: &Value) -> Result<String> {
             ("etcd", "etcd, JSON gateway"),
         ] {
             let cell = &target(bench, name)?["cells"][clients];
-            let (writes, [slowest, _, fastest]) = (
-                number(cell, "writes_per_s")?,
-                spread(&cell["turns_writes_per_s"])?.map(short),
-            );
+            let (writes, [slowest, _, fastest]) =
+                (number(cell, "writes_per_s")?, spread(&cell["turns_writes_per_s"])?.map(short));
             text += &format!(
                 "| {words} | {} | {} ({slowest} to {fastest}) | {:.2} | {} | {} |\n",
                 cell["clients"],
@@ -168,11 +144,7 @@ fn servers(run: &Value) -> Result<String> {
     );
     text += &head("items on 3 servers | memory of the largest, MB | start, election and first answer, ms");
     for full in list(&bench["full"])? {
-        let cells = [
-            shown(full, "items")?,
-            megabytes(full, "node_bytes")?,
-            shown(full, "start_ms")?,
-        ];
+        let cells = [shown(full, "items")?, megabytes(full, "node_bytes")?, shown(full, "start_ms")?];
         text += &format!("| {} |\n", cells.join(" | "));
     }
     Ok(text)
@@ -187,11 +159,7 @@ fn simulator(run: &Value) -> Result<String> {
         let figure = name[CASES[case].1.len()..].trim_matches([':', ' ']);
         rows.entry(format!("{figure}, {unit}")).or_default()[case] = [shown(row, "usual")?, shown(row, "tenfold")?];
     }
-    Ok(format!(
-        "The simulator runs and checks {} events a second.\n\n{}",
-        shown(run, "events_per_s")?,
-        growth(rows)
-    ))
+    Ok(format!("The simulator runs and checks {} events a second.\n\n{}", shown(run, "events_per_s")?, growth(rows)))
 }
 
 fn page(run: &Value) -> Result<String> {
@@ -214,24 +182,16 @@ fn page(run: &Value) -> Result<String> {
 fn logs(run: &Value) -> Result<String> {
     const KEYS: [&str; 4] = ["100000_s", "1000000_s", "1000000_file_mb", "1000000_memory_mb"];
     let mut text = head("log | 100,000 lines, s | 1,000,000 lines, s | their size, MB | added memory, MB");
-    for (name, words) in [
-        ("etcd", "etcd, as JSON"),
-        ("course", "debug lines, with guessed patterns"),
-        ("raft-events", "raft-events"),
-    ] {
+    for (name, words) in
+        [("etcd", "etcd, as JSON"), ("course", "debug lines, with guessed patterns"), ("raft-events", "raft-events")]
+    {
         text += &row(words, KEYS.map(|key| shown(&run["figures"], &format!("{name}_{key}"))))?;
     }
     Ok(text)
 }
 
 fn load(run: &Value) -> Result<String> {
-    const KEYS: [&str; 5] = [
-        "p50_ms",
-        "p99_ms",
-        "rpcs_per_push",
-        "wire_kb_per_push",
-        "disk_kb_per_push",
-    ];
+    const KEYS: [&str; 5] = ["p50_ms", "p99_ms", "rpcs_per_push", "wire_kb_per_push", "disk_kb_per_push"];
     let mut text = head("pushes a second | items in each | median, ms | p99, ms | messages | sent, kB | appended, kB");
     for scenario in list(&run["scenarios"])? {
         let settings = format!("{} | {}", scenario["pushes_per_s"], scenario["items"]);
@@ -284,9 +244,7 @@ fn list(value: &Value) -> Result<&Vec<Value>> {
 }
 
 fn number(object: &Value, key: &str) -> Result<f64> {
-    object[key]
-        .as_f64()
-        .with_context(|| format!("no benchmark printed {key}"))
+    object[key].as_f64().with_context(|| format!("no benchmark printed {key}"))
 }
 
 fn shown(object: &Value, key: &str) -> Result<String> {
@@ -313,9 +271,6 @@ mod tests {
     #[test]
     fn numbers_have_three_digits() {
         let shown = [0.254, 9.996, 31.46, 99.96, 481.2, 3_396.0, 999_600.0, 1_259_321.0].map(short);
-        assert_eq!(
-            shown,
-            ["0.25", "10.0", "31.5", "100", "481", "3,400", "1,000,000", "1,260,000"]
-        );
+        assert_eq!(shown, ["0.25", "10.0", "31.5", "100", "481", "3,400", "1,000,000", "1,260,000"]);
     }
 }

@@ -57,10 +57,7 @@ impl<'a> Request<'a> {
 
     /// Reports whether the header with this name has `item` among its values.
     fn lists(&self, name: &str, item: &str) -> bool {
-        let named = self
-            .headers
-            .iter()
-            .filter(|header| header.name.eq_ignore_ascii_case(name));
+        let named = self.headers.iter().filter(|header| header.name.eq_ignore_ascii_case(name));
         let mut items = named.flat_map(|header| header.value.split(|byte| *byte == b','));
         items.any(|listed| listed.trim_ascii().eq_ignore_ascii_case(item.as_bytes()))
     }
@@ -118,11 +115,7 @@ pub(super) fn from_folder(site: &Hosted, request: &Request) -> Response {
     if request.file_name() != site::saved::FILE {
         response.headers.extend(policy::headers());
     }
-    let caching = if site.is_immutable {
-        "public, max-age=31536000, immutable"
-    } else {
-        "no-store"
-    };
+    let caching = if site.is_immutable { "public, max-age=31536000, immutable" } else { "no-store" };
     response.with("cache-control", caching)
 }
 
@@ -161,11 +154,7 @@ fn file(site: &Hosted, request: &Request) -> Option<Response> {
 /// Returns the file or folder at the path of an address. Returns `None` if the path leads out of the site.
 fn path_in_folder(site: &Hosted, path: &str) -> Option<PathBuf> {
     let below = path.strip_prefix(site.path.trim_end_matches('/'))?;
-    let below = Path::new(if below.is_empty() {
-        below
-    } else {
-        below.strip_prefix('/')?
-    });
+    let below = Path::new(if below.is_empty() { below } else { below.strip_prefix('/')? });
     let is_inside = below.components().all(|part| matches!(part, Component::Normal(_)));
     is_inside.then(|| site.folder.join(below))
 }

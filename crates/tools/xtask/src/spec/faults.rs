@@ -34,10 +34,7 @@ pub(super) const FAULTS: &[Fault] = &[
     },
     Fault {
         without: "full_majority",
-        edit: (
-            r"2 * Cardinality(nodes \cap voters) >",
-            r"2 * Cardinality(nodes \cap voters) + 2 >",
-        ),
+        edit: (r"2 * Cardinality(nodes \cap voters) >", r"2 * Cardinality(nodes \cap voters) + 2 >"),
         found_by: &[("quick", "LeaderHasMandate")],
     },
     Fault {
@@ -72,34 +69,22 @@ pub(super) const FAULTS: &[Fault] = &[
     },
     Fault {
         without: "a flush before an acknowledgement",
-        edit: (
-            "Agree(disk[n].log, Theirs(m), m.last)",
-            "Agree(s.log, Theirs(m), m.last)",
-        ),
+        edit: ("Agree(disk[n].log, Theirs(m), m.last)", "Agree(s.log, Theirs(m), m.last)"),
         found_by: &[("slow-disks", "CommittedIsDurable")],
     },
     Fault {
         without: "a flush before a vote",
-        edit: (
-            r"disk[n].term = term /\ disk[n].vote = vote",
-            r"node[n].term = term /\ node[n].vote = vote",
-        ),
+        edit: (r"disk[n].term = term /\ disk[n].vote = vote", r"node[n].term = term /\ node[n].vote = vote"),
         found_by: &[("slow-disks", "LeaderHasMandate")],
     },
     Fault {
         without: "new votes after a pre-vote",
-        edit: (
-            r#"!.role = "candidate","#,
-            r#"!.role = "candidate", !.votes = node[n].votes,"#,
-        ),
+        edit: (r#"!.role = "candidate","#, r#"!.role = "candidate", !.votes = node[n].votes,"#),
         found_by: &[("pre-vote", "ElectionSafety")],
     },
     Fault {
         without: "a commit before a snapshot",
-        edit: (
-            r"node[n].base < i /\ i <= node[n].commit",
-            r"node[n].base < i /\ i <= Len(node[n].log)",
-        ),
+        edit: (r"node[n].base < i /\ i <= node[n].commit", r"node[n].base < i /\ i <= Len(node[n].log)"),
         found_by: &[("snapshots", "StateMachineSafety")],
     },
     Fault {
@@ -183,16 +168,8 @@ mod tests {
         let mut tested = BTreeSet::new();
         for fault in FAULTS {
             fault.put_into(&specification).unwrap();
-            tested.extend(
-                fault
-                    .found_by
-                    .iter()
-                    .map(|(model, _)| Path::new(model).with_extension("cfg")),
-            );
+            tested.extend(fault.found_by.iter().map(|(model, _)| Path::new(model).with_extension("cfg")));
         }
-        assert_eq!(
-            tested,
-            BTreeSet::from_iter(site::files::list(&folder.join("models")).unwrap())
-        );
+        assert_eq!(tested, BTreeSet::from_iter(site::files::list(&folder.join("models")).unwrap()));
     }
 }

@@ -36,10 +36,7 @@ fn rows(ablations: &str, searches: &str) -> String {
 fn the_manual_says_which_checks_notice_each_missing_rule() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let read = |file| fs::read_to_string(root.join(file)).unwrap();
-    let rows = rows(
-        &read("docs/reference/ablations.md"),
-        &read("crates/simulator/explore/tests/without-rules.txt"),
-    );
+    let rows = rows(&read("docs/reference/ablations.md"), &read("crates/simulator/explore/tests/without-rules.txt"));
     let page = read(PAGE);
     let (before, rest) = page.split_once(HEADER).unwrap();
     let current = format!("{before}{HEADER}{rows}\n{}", rest.split_once("\n\n").unwrap().1);

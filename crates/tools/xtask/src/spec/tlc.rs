@@ -38,11 +38,7 @@ pub(super) enum Verdict {
         event: String,
     },
     /// The step is allowed, but a guarantee fails after it.
-    Violated {
-        step: usize,
-        invariant: String,
-        event: String,
-    },
+    Violated { step: usize, invariant: String, event: String },
 }
 
 /// Installs Java and TLC if they are missing. Returns what a person must do, if that is impossible.
@@ -61,9 +57,7 @@ impl Tlc {
     /// Java or the jar is missing.
     pub fn new(workspace: &Workspace, jar: Option<&Path>) -> Result<Tlc> {
         let jar = match jar {
-            Some(jar) => jar
-                .canonicalize()
-                .with_context(|| format!("{} cannot be read", jar.display()))?,
+            Some(jar) => jar.canonicalize().with_context(|| format!("{} cannot be read", jar.display()))?,
             None => match to_prepare(workspace) {
                 Some(remedy) => bail!("this machine cannot check the specification: {remedy}"),
                 None => tools::tlc(workspace).context("TLC is gone")?,
@@ -91,10 +85,7 @@ impl Tlc {
         let output = self.run(&self.folder, "Model", &Path::new("models").join(model), processors())?;
         ensure!(violation(&output).is_none(), "TLC, for {}:\n{output}", model.display());
         let states = last_number_before(&output, " distinct states found")?;
-        Ok(format!(
-            "{states} states, no violation, in {:.0} s",
-            began.elapsed().as_secs_f64()
-        ))
+        Ok(format!("{states} states, no violation, in {:.0} s", began.elapsed().as_secs_f64()))
     }
 
     /// Checks that an invariant of a model fails with a fault. Returns a sentence about the violation.
@@ -122,11 +113,7 @@ impl Tlc {
         let began = Instant::now();
         // With several threads, TLC's depth is not exact.
         let output = self.run(&self.folder, "Trace", Path::new("Trace.cfg"), 1)?;
-        verdict(
-            &fs::read_to_string(self.run_module())?,
-            &output,
-            began.elapsed().as_secs_f64(),
-        )
+        verdict(&fs::read_to_string(self.run_module())?, &output, began.elapsed().as_secs_f64())
     }
 
     /// Returns the output of TLC. A violated invariant is no error here.
@@ -139,21 +126,10 @@ impl Tlc {
         command.args(["-XX:+UseParallelGC", "-Xss64m", "-cp"]).arg(&self.jar);
         // `-deadlock` allows states without a next one. `-difftrace` shortens the states that lead to a violation.
         command
-            .args([
-                "tlc2.TLC",
-                "-deadlock",
-                "-cleanup",
-                "-difftrace",
-                "-workers",
-                &workers.to_string(),
-                "-config",
-            ])
+            .args(["tlc2.TLC", "-deadlock", "-cleanup", "-difftrace", "-workers", &workers.to_string(), "-config"])
             .arg(config)
             .arg(module);
-        let output = command
-            .current_dir(folder)
-            .output()
-            .context("`java` cannot be started")?;
+        let output = command.current_dir(folder).output().context("`java` cannot be started")?;
         let said = String::from_utf8_lossy(&output.stdout) + String::from_utf8_lossy(&output.stderr);
         ensure!(
             said.contains("No error has been found") || violation(&said).is_some(),
@@ -177,49 +153,23 @@ fn violation(output: &str) -> Option<(&str, usize)> {
 
 /// Compares the steps of a module with the depth that TLC has reached. The first state has depth 1.
 fn verdict(module: &str, output: &str, seconds: f64) -> Result<Verdict> {
-    let steps: Vec<&str> = module
-        .lines()
-        .filter_map(|line| Some(line.split_once("[do |-> \"")?.1))
-        .collect();
+    let steps: Vec<&str> = module.lines().filter_map(|line| Some(line.split_once("[do |-> \"")?.1)).collect();
     let event_in = |line: &str| line.split_once(" \\* ").map_or("", |(_, event)| event).to_owned();
     if let Some((invariant, step)) = violation(output) {
-        let line = steps
-            .get(step.wrapping_sub(1))
-            .context("TLC names a step that the run lacks")?;
-        return Ok(Verdict::Violated {
-            step,
-            invariant: invariant.to_owned(),
-            event: event_in(line),
-        });
+        let line = steps.get(step.wrapping_sub(1)).context("TLC names a step that the run lacks")?;
+        return Ok(Verdict::Violated { step, invariant: invariant.to_owned(), event: event_in(line) });
     }
-    let depth = output
-        .split_once("state graph search is ")
-        .and_then(|(_, rest)| rest.split('.').next()?.parse().ok());
-    let step: usize = depth
-        .filter(|depth| *depth > 0)
-        .with_context(|| format!("TLC names no depth:\n{output}"))?;
+    let depth = output.split_once("state graph search is ").and_then(|(_, rest)| rest.split('.').next()?.parse().ok());
+    let step: usize = depth.filter(|depth| *depth > 0).with_context(|| format!("TLC names no depth:\n{output}"))?;
     let Some(line) = steps.get(step - 1) else {
-        let note = module
-            .lines()
-            .find_map(|line| line.strip_prefix("\\* "))
-            .map(str::to_owned);
-        return Ok(Verdict::Accepted {
-            steps: steps.len(),
-            seconds,
-            note,
-        });
+        let note = module.lines().find_map(|line| line.strip_prefix("\\* ")).map(str::to_owned);
+        return Ok(Verdict::Accepted { steps: steps.len(), seconds, note });
     };
-    Ok(Verdict::Rejected {
-        step,
-        action: line.split('"').next().unwrap_or_default().to_owned(),
-        event: event_in(line),
-    })
+    Ok(Verdict::Rejected { step, action: line.split('"').next().unwrap_or_default().to_owned(), event: event_in(line) })
 }
 
 fn last_number_before<'a>(output: &'a str, words: &str) -> Result<&'a str> {
-    let number = output
-        .rsplit_once(words)
-        .and_then(|(before, _)| before.rsplit(' ').next());
+    let number = output.rsplit_once(words).and_then(|(before, _)| before.rsplit(' ').next());
     number.with_context(|| format!("TLC does not say \"{words}\":\n{output}"))
 }
 
@@ -252,10 +202,7 @@ mod tests {
             let output = format!("The depth of the complete state graph search is {depth}.\n");
             verdict(module, &output, 1.0).unwrap().to_string()
         };
-        assert_eq!(
-            at_depth(2),
-            "rejected at step 2, action Vote: 0.200000 s  Node 1  votes for Node 2"
-        );
+        assert_eq!(at_depth(2), "rejected at step 2, action Vote: 0.200000 s  Node 1  votes for Node 2");
         assert_eq!(at_depth(3), "accepted, 2 steps in 1.0 s");
         assert!(verdict(module, "Error", 1.0).is_err());
     }

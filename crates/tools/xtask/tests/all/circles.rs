@@ -21,11 +21,7 @@ impl Step {
         let (from, to) = (&dependency.from, &dependency.to);
         let shared = from.iter().zip(to).take_while(|(from, to)| from == to).count();
         let (from, to) = (from.get(..=shared)?.to_vec(), to.get(..=shared)?.to_vec());
-        Some(Step {
-            from,
-            to,
-            text: dependency.text,
-        })
+        Some(Step { from, to, text: dependency.text })
     }
 }
 
@@ -66,17 +62,10 @@ fn shortest_circle<'a>(start: &Path, steps: &'a [Step]) -> Option<Vec<&'a Step>>
 /// Returns the dependencies that go up. `layers` lists top-level modules from top to bottom; a module must not use one
 /// that comes before it in this list.
 pub(crate) fn upward_imports(modules: &Modules, layers: &[&str]) -> Vec<String> {
-    let layer = |path: &Path| {
-        layers
-            .iter()
-            .position(|layer| path.first().is_some_and(|top| top == layer))
-    };
+    let layer = |path: &Path| layers.iter().position(|layer| path.first().is_some_and(|top| top == layer));
     let mut dependencies = modules.dependencies();
-    dependencies.retain(|dependency| {
-        layer(&dependency.from)
-            .zip(layer(&dependency.to))
-            .is_some_and(|(from, to)| to < from)
-    });
+    dependencies
+        .retain(|dependency| layer(&dependency.from).zip(layer(&dependency.to)).is_some_and(|(from, to)| to < from));
     dependencies.into_iter().map(|dependency| dependency.text).collect()
 }
 
@@ -85,31 +74,18 @@ fn files_that_import_each_other_are_a_circle() {
     let modules = Modules::read([
         ("lib.rs", "mod a;\nmod b;\nmod c;\nmod d;"),
         ("a.rs", "use crate::{\n    b::{B as Bee, *},\n    d,\n};\npub struct A;"),
-        (
-            "b.rs",
-            "//! Stands on `crate::d`.\nfn f() {\n    println!(\"{}\", super::c::f::<u8>());\n}",
-        ),
+        ("b.rs", "//! Stands on `crate::d`.\nfn f() {\n    println!(\"{}\", super::c::f::<u8>());\n}"),
         ("c.rs", "pub fn f(_: crate::a::A) {}"),
         ("d.rs", "pub use node::a::A;"),
     ]);
-    let circle = [
-        "a.rs:2: crate::b::B is in b.rs",
-        "b.rs:3: super::c::f is in c.rs",
-        "c.rs:1: crate::a::A is in a.rs",
-    ];
+    let circle = ["a.rs:2: crate::b::B is in b.rs", "b.rs:3: super::c::f is in c.rs", "c.rs:1: crate::a::A is in a.rs"];
     assert_eq!(circles(&modules), [circle.join("\n")]);
 }
 
 #[test]
 fn a_module_and_its_submodules_count_as_one() {
-    let world = (
-        "world.rs",
-        "mod clock;\nmod disk;\nuse clock::Clock;\npub struct World(crate::world::disk::Disk);",
-    );
-    let clock = (
-        "world/clock.rs",
-        "use super::World;\nuse super::disk::Disk;\npub struct Clock;",
-    );
+    let world = ("world.rs", "mod clock;\nmod disk;\nuse clock::Clock;\npub struct World(crate::world::disk::Disk);");
+    let clock = ("world/clock.rs", "use super::World;\nuse super::disk::Disk;\npub struct Clock;");
     let disk = ("world/disk.rs", "use super::World;\npub struct Disk;");
     assert!(circles(&Modules::read([world, clock, disk])).is_empty());
 
@@ -130,10 +106,7 @@ fn an_item_that_the_root_exports_belongs_to_the_file_that_defines_it() {
     let modules = Modules::read([
         ("lib.rs", "mod entry;\nmod ids;\npub use entry::Entry;\npub use ids::*;"),
         ("entry.rs", "use crate::Term;\npub struct Entry(Term);"),
-        (
-            "ids.rs",
-            "macro_rules! id { () => { pub struct Term; } }\nid!();\nimpl Term { fn of(_: &crate::Entry) {} }",
-        ),
+        ("ids.rs", "macro_rules! id { () => { pub struct Term; } }\nid!();\nimpl Term { fn of(_: &crate::Entry) {} }"),
     ]);
     let circle = "entry.rs:1: crate::Term is in ids.rs\nids.rs:3: crate::Entry is in entry.rs";
     assert_eq!(circles(&modules), [circle]);

@@ -54,10 +54,7 @@ fn each_ignored_test_names_a_group_that_runs_it() {
         }),
     };
     let forgotten = Vec::from_iter(tests().into_iter().filter(|test| !is_run(test)));
-    assert!(
-        forgotten.is_empty(),
-        "no group runs these tests; docs/internals/tests.md has the reasons: {forgotten:#?}"
-    );
+    assert!(forgotten.is_empty(), "no group runs these tests; docs/internals/tests.md has the reasons: {forgotten:#?}");
 }
 
 /// Groups select their ignored tests by the names of the functions.
@@ -74,18 +71,14 @@ fn ignored_tests_with_the_same_name_have_the_same_reason() {
 #[test]
 fn each_test_is_compiled_into_a_program_that_a_group_runs() {
     let workspace = Workspace::find().unwrap();
-    let metadata = workspace
-        .cargo(&["metadata", "--format-version=1", "--no-deps"])
-        .output();
+    let metadata = workspace.cargo(&["metadata", "--format-version=1", "--no-deps"]).output();
     let metadata: Value = serde_json::from_slice(&metadata.unwrap().stdout).unwrap();
     let count = |key: &str| metadata[key].as_array().unwrap().len();
     assert_eq!(count("workspace_default_members"), count("workspace_members"));
     let mut compiled = BTreeSet::new();
     for package in metadata["packages"].as_array().unwrap() {
         for target in package["targets"].as_array().unwrap() {
-            let file = Path::new(target["src_path"].as_str().unwrap())
-                .strip_prefix(&workspace.root)
-                .unwrap();
+            let file = Path::new(target["src_path"].as_str().unwrap()).strip_prefix(&workspace.root).unwrap();
             if (target["test"] == true && target["required-features"].is_null()) || file.starts_with(PAGE) {
                 add_with_modules(file, file.parent().unwrap(), &mut compiled);
             }

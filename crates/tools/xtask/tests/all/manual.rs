@@ -11,9 +11,7 @@ use walkdir::WalkDir;
 
 const INDEX: &str = "docs/README.md";
 /// The folders with texts of the project. Other folders of a clone hold what builds and commands have written.
-const FOLDERS: [&str; 9] = [
-    ".ci", ".github", "crates", "deploy", "docs", "fuzz", "spec", "tests", "www",
-];
+const FOLDERS: [&str; 9] = [".ci", ".github", "crates", "deploy", "docs", "fuzz", "spec", "tests", "www"];
 /// The files of earlier releases. They never change, so only their Markdown is checked.
 const RELEASED: &str = "tests/released";
 
@@ -68,10 +66,7 @@ fn the_index_links_every_page() {
 fn links_and_anchors_are_read_as_github_reads_them() {
     let text = "# `ftq open`\n\n## Start, crash\n\n## Start, crash\n\n```\n# code [a](b)\n```\n\n\
                 [a\nb](one.md#x) [c](https://example.org) ![d](two.png)\n\n<img src=\"three.gif\">\n";
-    assert_eq!(
-        Vec::from_iter(anchors(text)),
-        ["ftq-open", "start-crash", "start-crash-1"]
-    );
+    assert_eq!(Vec::from_iter(anchors(text)), ["ftq-open", "start-crash", "start-crash-1"]);
     assert_eq!(relative_links(text), ["one.md#x", "two.png", "three.gif"]);
 }
 
@@ -85,10 +80,7 @@ fn a_missing_file_or_heading_is_noticed() {
         assert!(follow(from, link).is_err(), "{link}");
     }
     let text = "See docs/compatibility.md. \"../docs/film.gif\" `docs/` https://example.org/docs/page.html";
-    assert_eq!(
-        paths_into_the_manual(text),
-        ["docs/compatibility.md", "docs/film.gif", "docs/"]
-    );
+    assert_eq!(paths_into_the_manual(text), ["docs/compatibility.md", "docs/film.gif", "docs/"]);
 }
 
 fn is_markdown(file: &Path) -> bool {
@@ -108,11 +100,7 @@ fn pages() -> impl Iterator<Item = (&'static Path, &'static str)> {
 fn follow(from: &Path, link: &str) -> Result<(), &'static str> {
     let (path, anchor) = link.split_once('#').unwrap_or((link, ""));
     let from = ROOT.join(from);
-    let target = if path.is_empty() {
-        from
-    } else {
-        from.with_file_name(path)
-    };
+    let target = if path.is_empty() { from } else { from.with_file_name(path) };
     if !target.exists() {
         return Err("no such file");
     }

@@ -21,14 +21,10 @@ fn name(package: &Value) -> &str {
 #[test]
 fn the_map_has_exactly_the_arrows_that_no_others_imply() {
     let workspace = Workspace::find().unwrap();
-    let output = workspace
-        .cargo(&["metadata", "--format-version=1", "--no-deps"])
-        .output();
+    let output = workspace.cargo(&["metadata", "--format-version=1", "--no-deps"]).output();
     let metadata: Value = serde_json::from_slice(&output.unwrap().stdout).unwrap();
-    let is_in = |path: &Value, folder| {
-        path.as_str()
-            .is_some_and(|it| Path::new(it).starts_with(workspace.root.join(folder)))
-    };
+    let is_in =
+        |path: &Value, folder| path.as_str().is_some_and(|it| Path::new(it).starts_with(workspace.root.join(folder)));
     let is_drawn = |path: &Value| is_in(path, "crates") && !is_in(path, "crates/tools");
     let packages = metadata["packages"].as_array().unwrap().iter();
     let uses = Uses::from_iter(packages.filter(|it| is_drawn(&it["manifest_path"])).map(|package| {
@@ -36,23 +32,16 @@ fn the_map_has_exactly_the_arrows_that_no_others_imply() {
         let own = all.filter(|it| it["kind"].is_null() && is_drawn(&it["path"]));
         (name(package), own.map(name).collect())
     }));
-    let all = uses
-        .iter()
-        .flat_map(|(user, used)| used.iter().map(|used| (*user, *used)));
+    let all = uses.iter().flat_map(|(user, used)| used.iter().map(|used| (*user, *used)));
     let arrows = BTreeSet::from_iter(all.filter(|(user, used)| !uses_indirectly(&uses, user, used)));
 
     // Graphviz gives each arrow a title.
     let picture = std::fs::read_to_string(workspace.root.join("docs/map.svg")).unwrap();
     let picture = picture.replace("&#45;", "-");
-    let titles = picture
-        .lines()
-        .filter_map(|line| line.strip_circumfix("<title>", "</title>"));
+    let titles = picture.lines().filter_map(|line| line.strip_circumfix("<title>", "</title>"));
     let drawn = BTreeSet::from_iter(titles.filter_map(|title| title.split_once("-&gt;")));
     let (missing, wrong) = (&arrows - &drawn, &drawn - &arrows);
-    assert!(
-        arrows == drawn,
-        "in docs/map.dot, draw {missing:?}, and delete {wrong:?}"
-    );
+    assert!(arrows == drawn, "in docs/map.dot, draw {missing:?}, and delete {wrong:?}");
 }
 
 #[test]

@@ -88,11 +88,7 @@ impl Modules {
                 let to = self.owner(&path);
                 let (path, file) = (reference.path.join("::"), &self.0[&to].file);
                 let text = format!("{}:{}: {path} is in {file}", module.file, reference.line);
-                dependencies.push(Dependency {
-                    from: from.clone(),
-                    to,
-                    text,
-                });
+                dependencies.push(Dependency { from: from.clone(), to, text });
             }
         }
         dependencies
@@ -175,9 +171,7 @@ impl Modules {
                 (import.name == *name).then(|| self.owner(&path))
             }
         });
-        submodule
-            .filter(|_| !module.items.contains(name))
-            .unwrap_or(module_path.to_vec())
+        submodule.filter(|_| !module.items.contains(name)).unwrap_or(module_path.to_vec())
     }
 }
 
@@ -203,11 +197,7 @@ impl Code {
 
 /// Appends the tokens of a stream and of its groups to `tokens`.
 fn flatten(stream: TokenStream, depth: usize, tokens: &mut Vec<Token>) {
-    let token = |text: &str, span: Span| Token {
-        text: text.into(),
-        line: span.start().line,
-        depth,
-    };
+    let token = |text: &str, span: Span| Token { text: text.into(), line: span.start().line, depth };
     for tree in stream {
         let TokenTree::Group(group) = tree else {
             tokens.push(token(&tree.to_string(), tree.span()));
@@ -232,9 +222,7 @@ fn closing(tokens: &[Token], open: usize) -> usize {
 
 /// Reports whether `::` begins at this position.
 fn is_separator(tokens: &[Token], at: usize) -> bool {
-    tokens
-        .get(at..at + 2)
-        .is_some_and(|pair| pair.iter().all(|token| token.text == ":"))
+    tokens.get(at..at + 2).is_some_and(|pair| pair.iter().all(|token| token.text == ":"))
 }
 
 /// Adds the path that begins at `at` to `found`; in a `use` line with braces, all of its paths. Returns the position
@@ -262,11 +250,7 @@ fn read_paths(tokens: &[Token], mut at: usize, before: &[String], found: &mut Ve
     }
     path.pop_if(|name| name == "self" && !before.is_empty());
     let line = tokens[at].line;
-    let mut name = if tokens[at].text == "*" {
-        "*".into()
-    } else {
-        path[path.len() - 1].clone()
-    };
+    let mut name = if tokens[at].text == "*" { "*".into() } else { path[path.len() - 1].clone() };
     if let Some([word, new_name]) = tokens.get(at + 1..at + 3)
         && word.text == "as"
     {

@@ -10,9 +10,7 @@ use xtask::server::{Hosted, SiteServer};
 
 /// Returns a site whose files contain their own names. A further file lies outside of it.
 fn site(name: &str) -> Hosted {
-    let parent = std::path::Path::new(env!("CARGO_TARGET_TMPDIR"))
-        .join("server")
-        .join(name);
+    let parent = std::path::Path::new(env!("CARGO_TARGET_TMPDIR")).join("server").join(name);
     let folder = parent.join("site");
     files::remove(&parent).unwrap();
     fs::create_dir_all(folder.join("next")).unwrap();
@@ -64,9 +62,7 @@ fn status(answer: &str) -> &str {
 }
 
 fn header<'a>(answer: &'a str, name: &str) -> Option<&'a str> {
-    answer
-        .lines()
-        .find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
+    answer.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "))
 }
 
 fn body(answer: &str) -> &str {
@@ -83,10 +79,7 @@ fn the_server_announces_the_page_until_it_is_built() {
 
 #[test]
 fn a_request_for_an_unfinished_file_waits_and_delays_no_other() {
-    let site = Hosted {
-        unfinished: &["recorder.js"],
-        ..site("unfinished")
-    };
+    let site = Hosted { unfinished: &["recorder.js"], ..site("unfinished") };
     let file = site.folder.join("recorder.js");
     fs::write(&file, "a hal").unwrap();
     let server = serve(site);
@@ -133,16 +126,10 @@ fn every_file_has_its_type_and_the_policy_and_is_not_cached() {
 
 #[test]
 fn a_site_under_a_path_is_found_there_and_nowhere_else() {
-    let server = serve(Hosted {
-        path: "/some/place/".to_owned(),
-        ..site("path")
-    });
+    let server = serve(Hosted { path: "/some/place/".to_owned(), ..site("path") });
     assert_eq!(body(&get(&server, "/some/place/")), "index.html");
     assert_eq!(body(&get(&server, "/some/place/next/")), "next/index.html");
-    for (path, with_slash) in [
-        ("/some/place", "/some/place/"),
-        ("/some/place/next?a=1", "/some/place/next/?a=1"),
-    ] {
+    for (path, with_slash) in [("/some/place", "/some/place/"), ("/some/place/next?a=1", "/some/place/next/?a=1")] {
         assert_eq!(header(&get(&server, path), "location"), Some(with_slash));
     }
     for path in ["/", "/page.js", "/some/placepage.js"] {
@@ -155,12 +142,7 @@ fn nothing_outside_the_folder_is_served() {
     let site = site("outside");
     let absolute = format!("/{}", site.folder.with_file_name("outside.txt").display());
     let server = serve(site);
-    for path in [
-        "/../outside.txt",
-        "/%2e%2e/outside.txt",
-        "/next/../../outside.txt",
-        &absolute,
-    ] {
+    for path in ["/../outside.txt", "/%2e%2e/outside.txt", "/next/../../outside.txt", &absolute] {
         assert_ne!(status(&get(&server, path)), "200", "{path}");
     }
 }
@@ -178,15 +160,11 @@ fn other_requests_than_get_receive_no_file() {
 fn a_compressed_file_goes_only_to_browsers_that_accept_it() {
     let server = serve(site("compressed"));
     let answer = send(&server, "GET /page.js", "Accept-Encoding: gzip, deflate, br, zstd\r\n");
-    assert_eq!(
-        (header(&answer, "content-encoding"), body(&answer)),
-        (Some("br"), "page.js.br")
-    );
+    assert_eq!((header(&answer, "content-encoding"), body(&answer)), (Some("br"), "page.js.br"));
     assert!(header(&answer, "content-type").unwrap().starts_with("text/javascript"));
-    for (request, headers) in [
-        ("GET /page.js", "Accept-Encoding: gzip\r\n"),
-        ("GET /style.css", "Accept-Encoding: br\r\n"),
-    ] {
+    for (request, headers) in
+        [("GET /page.js", "Accept-Encoding: gzip\r\n"), ("GET /style.css", "Accept-Encoding: br\r\n")]
+    {
         let answer = send(&server, request, headers);
         assert_eq!((status(&answer), header(&answer, "content-encoding")), ("200", None));
     }
@@ -194,10 +172,7 @@ fn a_compressed_file_goes_only_to_browsers_that_accept_it() {
 
 #[test]
 fn an_immutable_file_is_cached_and_not_sent_again() {
-    let server = serve(Hosted {
-        is_immutable: true,
-        ..site("immutable")
-    });
+    let server = serve(Hosted { is_immutable: true, ..site("immutable") });
     let first = get(&server, "/page.js");
     assert!(header(&first, "cache-control").unwrap().ends_with("immutable"));
     let condition = format!("If-None-Match: {}\r\n", header(&first, "etag").unwrap());
@@ -213,10 +188,7 @@ fn a_connection_stays_open_until_the_server_ends_and_frees_its_port() {
     let port = server.port();
     let mut stream = BufReader::new(connect(&server));
     for _ in 0..2 {
-        stream
-            .get_mut()
-            .write_all(b"HEAD / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n")
-            .unwrap();
+        stream.get_mut().write_all(b"HEAD / HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n").unwrap();
         let lines = stream.by_ref().lines().map(Result::unwrap);
         let head: Vec<_> = lines.take_while(|line| !line.is_empty()).collect();
         assert_eq!(head[0], "HTTP/1.1 200 OK");

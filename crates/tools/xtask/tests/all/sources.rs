@@ -22,11 +22,7 @@ fn no_files_of_a_crate_import_each_other_in_a_circle() {
             found.push(format!("crates/{name}/src:\n{circle}\n"));
         }
     }
-    assert!(
-        found.is_empty(),
-        "files import each other in a circle\n\n{}",
-        found.join("\n")
-    );
+    assert!(found.is_empty(), "files import each other in a circle\n\n{}", found.join("\n"));
 }
 
 #[test]
@@ -34,10 +30,7 @@ fn imports_never_go_up_the_layers_of_the_page() {
     let sources = sources("browser/page");
     let modules = modules(&sources);
     for layer in PAGE_LAYERS {
-        assert!(
-            modules.contains(&[layer.to_owned()]),
-            "crates/browser/page/src has no {layer}"
-        );
+        assert!(modules.contains(&[layer.to_owned()]), "crates/browser/page/src has no {layer}");
     }
     let up = upward_imports(&modules, &PAGE_LAYERS).join("\n");
     assert!(
@@ -71,14 +64,9 @@ fn nothing_of_the_manual_is_compiled_into_the_product() {
 
 /// Returns the folders of all crates, as paths in `crates`.
 fn crates() -> Vec<String> {
-    let folders = WalkDir::new(folder())
-        .max_depth(2)
-        .into_iter()
-        .map(|entry| entry.unwrap().into_path());
+    let folders = WalkDir::new(folder()).max_depth(2).into_iter().map(|entry| entry.unwrap().into_path());
     let crates = folders.filter(|path| path.join("Cargo.toml").exists());
-    crates
-        .map(|path| path.strip_prefix(folder()).unwrap().display().to_string())
-        .collect()
+    crates.map(|path| path.strip_prefix(folder()).unwrap().display().to_string()).collect()
 }
 
 fn folder() -> &'static Path {
@@ -93,9 +81,7 @@ fn sources(name: &str) -> BTreeMap<String, String> {
     let paths = entries.map(|entry| entry.unwrap().into_path());
     let files = paths.filter(|path| path.extension().is_some_and(|extension| extension == "rs"));
     let inside = |path: &Path| path.strip_prefix(&src).unwrap().to_str().unwrap().replace('\\', "/");
-    files
-        .map(|path| (inside(&path), fs::read_to_string(&path).unwrap()))
-        .collect()
+    files.map(|path| (inside(&path), fs::read_to_string(&path).unwrap())).collect()
 }
 
 fn modules(sources: &BTreeMap<String, String>) -> Modules {

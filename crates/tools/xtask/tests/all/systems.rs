@@ -25,23 +25,14 @@ const PATHS: [&str; 14] = [
     "/sys/",
 ];
 /// Names that only some systems have, and the conditions that choose a system. WebAssembly is chosen by its architecture or family.
-const NAMES: [&str; 6] = [
-    "UnixStream",
-    "UnixListener",
-    "UnixDatagram",
-    "target_os",
-    "target_vendor",
-    "target_env",
-];
+const NAMES: [&str; 6] = ["UnixStream", "UnixListener", "UnixDatagram", "target_os", "target_vendor", "target_env"];
 
 #[test]
 fn only_the_crate_os_has_calls_of_one_system() {
     let crates = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
     let entries = WalkDir::new(crates).sort_by_file_name().into_iter();
     let entries = entries.filter_entry(|entry| {
-        let is_for_tests = ["tests", "tests.rs", "test-kit"]
-            .iter()
-            .any(|name| entry.file_name() == *name);
+        let is_for_tests = ["tests", "tests.rs", "test-kit"].iter().any(|name| entry.file_name() == *name);
         entry.path() != crates.join("servers/os") && !is_for_tests
     });
     let (mut files, mut found) = (0, Vec::new());
@@ -111,9 +102,7 @@ fn calls_of_one_system(source: &str) -> Vec<(usize, &str)> {
 }
 
 fn depends_on_system(line: &str) -> bool {
-    let words: Vec<&str> = line
-        .split(|letter: char| !letter.is_alphanumeric() && letter != '_')
-        .collect();
+    let words: Vec<&str> = line.split(|letter: char| !letter.is_alphanumeric() && letter != '_').collect();
     let has_word = |wanted: &[&str]| words.iter().any(|word| wanted.contains(word));
     PATHS.iter().any(|path| line.contains(path))
         || has_word(&NAMES)

@@ -23,11 +23,7 @@ impl Comparison {
 
 impl Model {
     pub(super) fn compare(&mut self, waits_ms: Vec<f64>) {
-        let mut comparison = Comparison {
-            last: waits_ms.len(),
-            frame_wall_ms: self.wall_ms,
-            ..Comparison::default()
-        };
+        let mut comparison = Comparison { last: waits_ms.len(), frame_wall_ms: self.wall_ms, ..Comparison::default() };
         comparison.go_to(0, !self.browser.prefers_reduced_motion && !stops_at(&waits_ms, 0));
         self.start_playing(Playhead::Comparing { comparison, waits_ms });
     }
@@ -62,11 +58,7 @@ impl Model {
     /// Lets the time of one frame pass. Reports whether anything still moves.
     pub(super) fn step_comparison(&mut self) -> bool {
         let wall_ms = self.wall_ms;
-        let Playhead::Comparing {
-            comparison: shown,
-            waits_ms,
-        } = &mut self.player.playhead
-        else {
+        let Playhead::Comparing { comparison: shown, waits_ms } = &mut self.player.playhead else {
             return false;
         };
         let before = (shown.step, shown.motion());

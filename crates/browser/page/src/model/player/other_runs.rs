@@ -49,10 +49,7 @@ impl Model {
     }
 
     fn await_to_play(&mut self, awaited: Awaited) {
-        self.set_playhead(Playhead::Awaiting {
-            awaited,
-            is_held: false,
-        });
+        self.set_playhead(Playhead::Awaiting { awaited, is_held: false });
     }
 
     /// Notes that the recorder has sent a story.
@@ -89,13 +86,7 @@ impl Model {
             return;
         };
         if is_held {
-            self.go_to_sentence(
-                Place {
-                    episode,
-                    told: count.min(1),
-                },
-                began.max(at),
-            );
+            self.go_to_sentence(Place { episode, told: count.min(1) }, began.max(at));
         } else if self.tempo == Tempo::Full || self.browser.has_fixed_speed {
             self.show_end();
         } else {

@@ -71,15 +71,7 @@ impl Model {
             .filter(|replay| !replay.is_paused && !replay.pacer.has_stills() && replay.run == self.shown_run())?;
         let (next, at) = self.shown_story().after(replay.reader.place())?;
         (at > replay.asked && (replay.run != LIVE || at <= replay.until)).then(|| {
-            self.start_replay(
-                Place {
-                    told: next.told - 1,
-                    ..next
-                },
-                at,
-                replay.until,
-                replay.is_unasked,
-            );
+            self.start_replay(Place { told: next.told - 1, ..next }, at, replay.until, replay.is_unasked);
             self.set_origin(replay.origin);
         })
     }
@@ -136,11 +128,7 @@ impl Model {
 
     /// Asks for the next instant of the replay, as soon as the last one is shown.
     pub(super) fn step_replay(&mut self) {
-        let shown = self
-            .shown()
-            .moment
-            .as_ref()
-            .map(|moment| (moment.run, moment.at, moment.end));
+        let shown = self.shown().moment.as_ref().map(|moment| (moment.run, moment.at, moment.end));
         if let Some(mut replay) = self.replaying() {
             let has_left_run = replay.run != LIVE && replay.run != self.shown_run();
             let expects_others = !replay.is_answered && self.wall_ms - replay.asked_wall_ms < EARLIER_ANSWERS_MS;
@@ -167,11 +155,7 @@ impl Model {
 
     /// Reports whether the live run gets longer by itself: time runs, and a node waits for a timer.
     fn does_recording_grow(&self) -> bool {
-        let has_timer = |node: &Node| {
-            node.status
-                .as_ref()
-                .is_some_and(|status| status.deadline != Instant::NEVER)
-        };
+        let has_timer = |node: &Node| node.status.as_ref().is_some_and(|status| status.deadline != Instant::NEVER);
         let will_step = |node: &Node| node.is_up() && !node.paused && has_timer(node);
         !self.clock.stands() && self.live.nodes().any(will_step)
     }

@@ -28,9 +28,7 @@ impl Model {
         };
         // The last messages of a usual episode land at the quick pace, too.
         let is_usual_end = told == all.len() && !is_stopped;
-        slow.pacer = slow
-            .pacer
-            .hurrying(goes_on || is_usual_end || self.hurried_ms().is_some());
+        slow.pacer = slow.pacer.hurrying(goes_on || is_usual_end || self.hurried_ms().is_some());
         if !goes_on {
             slow.hurried_from = None;
         }

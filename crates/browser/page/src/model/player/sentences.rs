@@ -20,11 +20,8 @@ impl Model {
         let replayed = self.replaying().map(|replay| (replay.run, replay.reader.place()));
         let own = replayed.or(self.chosen().map(|chosen| (chosen.run, chosen.place)));
         // A late answer of the recorder can show another run, or bring a new story of this one.
-        let is_told = |place: Place| {
-            story
-                .episode(place.episode)
-                .is_some_and(|episode| place.told <= episode.sentences.len())
-        };
+        let is_told =
+            |place: Place| story.episode(place.episode).is_some_and(|episode| place.told <= episode.sentences.len());
         let own = own.filter(|(run, place)| *run == self.shown_run() && is_told(*place));
         own.map(|(_, place)| place).or_else(|| match &self.shown().moment {
             None => self.live_place(),
@@ -39,10 +36,7 @@ impl Model {
     }
 
     fn live_place(&self) -> Option<Place> {
-        let read = self
-            .slow()
-            .map(|slow| slow.reader.place())
-            .filter(|place| place.episode > 0);
+        let read = self.slow().map(|slow| slow.reader.place()).filter(|place| place.episode > 0);
         read.or_else(|| self.live_story().place_at(Instant::NEVER))
     }
 
@@ -55,14 +49,8 @@ impl Model {
     /// Lets a reader go on up to an instant of the shown story; with `is_step`, by at most one sentence. Reports whether time must stand.
     pub(super) fn read_story(&mut self, reader: &mut Reader, until: Instant, is_step: bool) -> bool {
         let wait_ms = |sentence: &Sentence| {
-            let wait_ms = self
-                .tempo
-                .wait_ms(&self.later.map(|parts| (parts.wording)(sentence)).unwrap_or_default());
-            let wait_ms = if until == Instant::NEVER {
-                wait_ms.min(self.live_wait_ms_max(sentence))
-            } else {
-                wait_ms
-            };
+            let wait_ms = self.tempo.wait_ms(&self.later.map(|parts| (parts.wording)(sentence)).unwrap_or_default());
+            let wait_ms = if until == Instant::NEVER { wait_ms.min(self.live_wait_ms_max(sentence)) } else { wait_ms };
             wait_ms.max(f64::from(u8::from(is_step)))
         };
         let before = reader.place();
@@ -164,12 +152,7 @@ impl Model {
         }
         let (run, is_reached) = (self.shown_run(), false);
         self.look_at_run(run, at);
-        self.set_playhead(Playhead::AtSentence(Chosen {
-            run,
-            place,
-            at,
-            is_reached,
-        }));
+        self.set_playhead(Playhead::AtSentence(Chosen { run, place, at, is_reached }));
         self.check_chosen_sentence();
     }
 
@@ -181,10 +164,6 @@ impl Model {
         let is_there = (self.shown().moment.iter())
             .any(|moment| moment.run == chosen.run && moment.at == chosen.at.min(moment.end));
         chosen.is_reached |= is_there;
-        self.set_playhead(if is_there || !chosen.is_reached {
-            Playhead::AtSentence(chosen)
-        } else {
-            Playhead::Free
-        });
+        self.set_playhead(if is_there || !chosen.is_reached { Playhead::AtSentence(chosen) } else { Playhead::Free });
     }
 }

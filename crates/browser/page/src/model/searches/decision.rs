@@ -96,14 +96,11 @@ impl Model {
 
     /// Gives the recorder a Worker's result, and the Worker its next batch.
     pub(super) fn hand_in_batch(&mut self, number: u32, position: usize, result: Option<Vec<u8>>) {
-        self.ask_for(
-            question(&DecisionRequest::Next(result)),
-            move |model, step| match step {
-                _ if !model.searches.runs(number) => {}
-                Ok(step) => model.take_decision_step(position, step),
-                Err(why) => model.refuse_decision(why),
-            },
-        );
+        self.ask_for(question(&DecisionRequest::Next(result)), move |model, step| match step {
+            _ if !model.searches.runs(number) => {}
+            Ok(step) => model.take_decision_step(position, step),
+            Err(why) => model.refuse_decision(why),
+        });
     }
 
     fn take_decision_step(&mut self, position: usize, DecisionStep { batch, report }: DecisionStep) {

@@ -79,12 +79,7 @@ impl Model {
         let (round, workers) = (self.searches.futures.asked, self.searcher_count());
         let state: Arc<[u8]> = start.state.as_slice().into();
         for worker in 0..workers {
-            let job = FutureJob {
-                question: question.clone(),
-                round,
-                worker,
-                workers,
-            };
+            let job = FutureJob { question: question.clone(), round, worker, workers };
             let position = self.start_searcher(Searcher::Futures);
             self.give_job(position, Arc::clone(&state), codec::encode(&job));
         }
@@ -107,10 +102,8 @@ impl Model {
 
     /// Adds the report of a Worker; `None` means that the Worker has failed.
     pub(super) fn receive_futures(&mut self, report: Option<FutureReport>) {
-        let report = report.unwrap_or_else(|| FutureReport {
-            tried: 0,
-            outcome: Some(FutureOutcome::Failed(NO_WORKER.to_owned())),
-        });
+        let report = report
+            .unwrap_or_else(|| FutureReport { tried: 0, outcome: Some(FutureOutcome::Failed(NO_WORKER.to_owned())) });
         let latest = &mut self.searches.futures.all[0];
         if latest.begins_all_states(&report) {
             let (job, state) = (ExhaustiveJob::Future(latest.question.clone()), &latest.start.state);

@@ -116,11 +116,7 @@ impl RulesSheet {
 impl Model {
     /// Returns the rules at the shown instant.
     pub fn shown_rules(&self) -> Rules {
-        if self.shows_past() {
-            self.panel.ablation.rules
-        } else {
-            Rules::default()
-        }
+        if self.shows_past() { self.panel.ablation.rules } else { Rules::default() }
     }
 
     /// Shows the rows of the sheet.

@@ -68,12 +68,7 @@ pub(crate) fn reserve() {
     on_rejection(&content, &reject);
     on_rejection(&written, &reject);
     let timer = after(RESERVED_MS, release);
-    RESERVED.set(Some(Reservation {
-        resolve,
-        reject,
-        written,
-        timer,
-    }));
+    RESERVED.set(Some(Reservation { resolve, reject, written, timer }));
 }
 
 /// Tells the browser that the promised text will not come. The clipboard keeps its content.

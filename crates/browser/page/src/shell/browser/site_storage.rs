@@ -8,8 +8,7 @@ use crate::shell::browser;
 /// Returns the name of this copy. It is also the directory of its clusters.
 pub(crate) fn site_name() -> String {
     let root = browser::document().document_element();
-    root.and_then(|root| root.get_attribute("data-site"))
-        .expect("start.js names the site before it opens the page")
+    root.and_then(|root| root.get_attribute("data-site")).expect("start.js names the site before it opens the page")
 }
 
 /// Returns the name under which the browser knows a key, a lock or a channel of this copy.

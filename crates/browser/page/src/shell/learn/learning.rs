@@ -65,12 +65,7 @@ pub(crate) fn add_card(name: String, about: Option<About>) {
     }
     if let Some(about) = about.filter(|_| card(&name).is_none()) {
         let (bookmark, still) = (ArcRwSignal::new(bookmark(&name)), ArcRwSignal::new(None));
-        learning().cards.write().push(Card {
-            name,
-            about,
-            bookmark,
-            still,
-        });
+        learning().cards.write().push(Card { name, about, bookmark, still });
     }
 }
 
@@ -97,11 +92,7 @@ pub(crate) fn has_bookmarks() -> bool {
 pub(crate) async fn files() -> Option<Vec<(LessonFile, Bookmark)>> {
     if FILES.with_borrow(Vec::is_empty) {
         let (originals, language) = (bundle("en").await?, site_files::language());
-        let translated = if language == "en" {
-            None
-        } else {
-            bundle(&language).await
-        };
+        let translated = if language == "en" { None } else { bundle(&language).await };
         let files = originals.into_iter().map(|(name, text)| LessonFile {
             translation: (translated.iter().flatten()).find_map(|(other, text)| (*other == name).then(|| text.clone())),
             name: progress::short_name(&name).to_owned(),
@@ -120,13 +111,9 @@ pub(crate) fn names() -> Vec<String> {
 
 /// Returns how far the learner has come in a lesson.
 pub(crate) fn bookmark(name: &str) -> Bookmark {
-    let stored = Store::Local
-        .get(&key(name))
-        .and_then(|text| progress::restored(name, &text));
+    let stored = Store::Local.get(&key(name)).and_then(|text| progress::restored(name, &text));
     // In a browser that stores nothing, the card keeps the place for this visit.
-    stored
-        .or_else(|| Some(card(name)?.bookmark.get_untracked()))
-        .unwrap_or_default()
+    stored.or_else(|| Some(card(name)?.bookmark.get_untracked())).unwrap_or_default()
 }
 
 /// Shows on the cards what another tab has stored.
@@ -162,11 +149,6 @@ pub(crate) fn store_progress(name: &str, before: Option<Bookmark>, now: &Bookmar
 async fn bundle(language: &str) -> Option<Vec<(String, String)>> {
     let json = site_files::text(&["texts/", language, "/lessons.json"].concat()).await?;
     let list = Array::from(&JSON::parse(&json).ok().filter(|list| list.is_array())?);
-    let file = |pair| {
-        Some((
-            browser::get(&pair, "0").as_string()?,
-            browser::get(&pair, "1").as_string()?,
-        ))
-    };
+    let file = |pair| Some((browser::get(&pair, "0").as_string()?, browser::get(&pair, "1").as_string()?));
     list.iter().map(file).collect()
 }

@@ -62,13 +62,7 @@ extern "C" {
 /// Gets the cluster that the address names, or the first slot that no other tab uses. Also returns why the page
 /// could not get the cluster that it should have.
 pub(crate) async fn acquire() -> (Home, Option<String>) {
-    let new = |slot, in_memory| Home {
-        slot,
-        beside: None,
-        in_memory,
-        epoch: Epoch(0),
-        site: site_name(),
-    };
+    let new = |slot, in_memory| Home { slot, beside: None, in_memory, epoch: Epoch(0), site: site_name() };
     if let Err(why) = check_files().await {
         return (new(0, Some(why)), None);
     }
@@ -160,13 +154,9 @@ fn cluster_in_address() -> Option<(String, usize)> {
 
 async fn lock_second_cluster(name: &str) -> Result<(), String> {
     match read_epoch_record(&format!("{}/{name}", site_name())).await? {
-        None => Err(format!(
-            "This browser no longer has the cluster {name}, so the page shows your own."
-        )),
+        None => Err(format!("This browser no longer has the cluster {name}, so the page shows your own.")),
         Some(_) if wait_for_lock(name, true).await? == LockOutcome::Acquired => Ok(()),
-        Some(_) => Err(format!(
-            "The cluster {name} is open in another tab, so the page shows your own."
-        )),
+        Some(_) => Err(format!("The cluster {name} is open in another tab, so the page shows your own.")),
     }
 }
 
@@ -345,9 +335,7 @@ async fn lock(name: &str) -> Result<bool, String> {
         }
     });
     let granted = JsFuture::from(granted).await;
-    granted
-        .map(|granted| granted.is_truthy())
-        .map_err(|error| refused("locks", &error))
+    granted.map(|granted| granted.is_truthy()).map_err(|error| refused("locks", &error))
 }
 
 /// Checks that the browser provides files for this page.
@@ -373,9 +361,8 @@ fn refused(what: &str, error: &JsValue) -> String {
 /// Returns the root of the page's private file system. The error is `undefined` if the browser has none.
 async fn root() -> Result<FileSystemDirectoryHandle, JsValue> {
     let storage = browser::get(&browser::window().navigator(), "storage");
-    let get_directory = browser::get(&storage, "getDirectory")
-        .dyn_into::<Function>()
-        .map_err(|_| JsValue::UNDEFINED)?;
+    let get_directory =
+        browser::get(&storage, "getDirectory").dyn_into::<Function>().map_err(|_| JsValue::UNDEFINED)?;
     let opened = get_directory.call0(&storage)?;
     Ok(JsFuture::from(Promise::resolve(&opened)).await?.unchecked_into())
 }
@@ -475,18 +462,14 @@ async fn create(path: &str, name: &str) -> Result<JsValue, JsValue> {
 }
 
 async fn remove(path: &str, name: &str) -> Result<(), JsValue> {
-    JsFuture::from(directory(path).await?.remove_entry(name))
-        .await
-        .map(|_| ())
+    JsFuture::from(directory(path).await?.remove_entry(name)).await.map(|_| ())
 }
 
 /// Opens an existing directory.
 async fn directory(path: &str) -> Result<FileSystemDirectoryHandle, JsValue> {
     let mut folder = root().await?;
     for part in path.split('/') {
-        folder = JsFuture::from(folder.get_directory_handle(part))
-            .await?
-            .unchecked_into();
+        folder = JsFuture::from(folder.get_directory_handle(part)).await?.unchecked_into();
     }
     Ok(folder)
 }

@@ -20,11 +20,7 @@ thread_local! {
 pub(super) fn open(epoch: Epoch, id: NodeId) -> Option<MessagePort> {
     let channel = MessageChannel::new().ok()?;
     let port: JsValue = channel.port1().into();
-    order(
-        epoch,
-        &[("node", id.0.into()), ("port", port.clone())],
-        &Array::of1(&port),
-    )?;
+    order(epoch, &[("node", id.0.into()), ("port", port.clone())], &Array::of1(&port))?;
     Some(channel.port2())
 }
 
@@ -36,11 +32,7 @@ pub(crate) fn wipe(epoch: Epoch, id: NodeId) {
 /// Begins an epoch with these logs.
 pub(crate) fn begin(epoch: Epoch, logs: &[(NodeId, Vec<u8>)]) {
     let pair = |(id, log): &(NodeId, Vec<u8>)| Array::of2(&id.0.into(), &Uint8Array::from(&log[..]));
-    order(
-        epoch,
-        &[("logs", Array::from_iter(logs.iter().map(pair)).into())],
-        &Array::new(),
-    );
+    order(epoch, &[("logs", Array::from_iter(logs.iter().map(pair)).into())], &Array::new());
 }
 
 fn order(epoch: Epoch, fields: &[(&str, JsValue)], transferred: &Array) -> Option<()> {

@@ -75,15 +75,11 @@ pub(crate) fn start_initial_nodes() {
     let beside = model().home().beside.clone();
     let states = beside.and_then(|(cluster, _)| take_states(&cluster));
     host::input(match down {
-        Some(down) => Input::Start {
-            down: down.split(' ').filter_map(|id| id.parse().ok()).map(NodeId).collect(),
-            states,
-        },
+        Some(down) => {
+            Input::Start { down: down.split(' ').filter_map(|id| id.parse().ok()).map(NodeId).collect(), states }
+        }
         // Only the address that created the cluster has the field, so no later visit uses states that were left over.
-        None => Input::Start {
-            down: Vec::new(),
-            states: None,
-        },
+        None => Input::Start { down: Vec::new(), states: None },
     });
 }
 

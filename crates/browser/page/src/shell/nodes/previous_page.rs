@@ -66,11 +66,7 @@ pub(crate) fn how_it_ended(home: &Home, has_other_cluster: bool) -> Option<Strin
         1 => " 1 other run was not saved yet.".to_owned(),
         count => format!(" {count} other runs were not saved yet."),
     };
-    let past = if before & PAST != 0 {
-        " The page shows the present."
-    } else {
-        ""
-    };
+    let past = if before & PAST != 0 { " The page shows the present." } else { "" };
     Some(format!("{how}{lost}{unsaved}{past}"))
 }
 
@@ -107,9 +103,7 @@ fn load() -> Option<u32> {
 fn navigation_type() -> String {
     let performance = browser::window().performance();
     let entry = performance.map(|performance| performance.get_entries_by_type("navigation").get(0));
-    entry
-        .and_then(|entry| browser::get(&entry, "type").as_string())
-        .unwrap_or_default()
+    entry.and_then(|entry| browser::get(&entry, "type").as_string()).unwrap_or_default()
 }
 
 /// The key of the directory in which this tab has last seen the logs of its cluster.

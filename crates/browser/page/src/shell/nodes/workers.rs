@@ -58,12 +58,7 @@ fn try_to_start(id: NodeId) -> Result<(), JsValue> {
     Reflect::set(&parcel, &"module".into(), &wasm_bindgen::module())?;
     let posted = worker.post_message(&parcel);
     RUNNING.with_borrow_mut(|running| {
-        running.push(Running {
-            id,
-            worker,
-            _on_message: on_message,
-            _on_error: on_error,
-        });
+        running.push(Running { id, worker, _on_message: on_message, _on_error: on_error });
     });
     posted
 }
@@ -77,11 +72,7 @@ fn receive(id: NodeId, data: &JsValue) {
     let segments = browser::get(data, "segments").as_f64().unwrap_or_default() as u32;
     match decode(data) {
         Ok(batch) => host::input(Input::Node { id, batch, segments }),
-        Err(why) => fail(
-            id,
-            format!("its Worker sent a message that cannot be decoded: {why}"),
-            Remedy::Reload,
-        ),
+        Err(why) => fail(id, format!("its Worker sent a message that cannot be decoded: {why}"), Remedy::Reload),
     }
     browser::catch_up();
 }
@@ -117,11 +108,7 @@ pub(crate) fn boot(boot: Box<Boot>, sent_at: Instant, is_recorded: bool) -> Opti
     let is_kept = boot.directory.is_err() && browser::processes().is_none();
     let disk = is_kept.then(|| keeper::open(boot.epoch, id)).flatten();
     let parcel = parcel(&Batch::of(sent_at, ToNode::Boot(boot)));
-    post_parcel(
-        id,
-        &parcel,
-        &[("port", tape.as_ref().map(MessageChannel::port1)), ("disk", disk)],
-    );
+    post_parcel(id, &parcel, &[("port", tape.as_ref().map(MessageChannel::port1)), ("disk", disk)]);
     tape.map(|tape| tape.port2())
 }
 
@@ -132,11 +119,7 @@ pub(crate) fn connect([one, other]: [NodeId; 2], sent_at: Instant) {
         Err(error) => return fail(one, browser::error_text(&error), Remedy::Reload),
     };
     for (id, peer, port) in [(one, other, channel.port1()), (other, one, channel.port2())] {
-        post_parcel(
-            id,
-            &parcel(&Batch::of(sent_at, ToNode::Connect { peer })),
-            &[("port", Some(port))],
-        );
+        post_parcel(id, &parcel(&Batch::of(sent_at, ToNode::Connect { peer })), &[("port", Some(port))]);
     }
 }
 

@@ -89,11 +89,7 @@ impl Logs<'_> {
         }
         for (term, width) in table.terms.iter().filter(|_| table.indexes.is_empty()) {
             if let Some(term) = *term {
-                let text = if *width >= 45 {
-                    translate(&term.to_string())
-                } else {
-                    term.0.to_string()
-                };
+                let text = if *width >= 45 { translate(&term.to_string()) } else { term.0.to_string() };
                 figure.add_text((x, head), em, Colour::Term(term), text);
             }
             x += pixels(*width);
@@ -124,16 +120,8 @@ impl Logs<'_> {
                 figure.add_text((left + names, y), em, Colour::Dim, format!("+{}", row.folded));
             }
             row.cells.iter().fold(first, |x, cell| {
-                if self
-                    .marked
-                    .is_some_and(|(index, nodes)| index == cell.index && nodes.contains(&row.id))
-                {
-                    let area = [
-                        x - 0.14 * em,
-                        y - 0.82 * em,
-                        pixels(cell.width - 3) + 0.28 * em,
-                        1.64 * em,
-                    ];
+                if self.marked.is_some_and(|(index, nodes)| index == cell.index && nodes.contains(&row.id)) {
+                    let area = [x - 0.14 * em, y - 0.82 * em, pixels(cell.width - 3) + 0.28 * em, 1.64 * em];
                     figure.add_box(area, 0.4 * em, Colour::Ink, false);
                 }
                 self.draw_cell(figure, cell, (x, y), pixels(cell.width - 3));
@@ -144,12 +132,7 @@ impl Logs<'_> {
 
     fn draw_cell(&self, figure: &mut Figure, cell: &Cell, (x, y): (f64, f64), width: f64) {
         let (em, colour) = (self.em, cell.term.map_or(Colour::Dim, Colour::Term));
-        figure.add_box(
-            [x, y - 0.68 * em, width, 1.36 * em],
-            0.3 * em,
-            colour,
-            cell.is_committed,
-        );
+        figure.add_box([x, y - 0.68 * em, width, 1.36 * em], 0.3 * em, colour, cell.is_committed);
         let sign = match &cell.content {
             Content::InSnapshot => return,
             Content::SetUp => "•".to_owned(),
@@ -159,11 +142,7 @@ impl Logs<'_> {
             Content::Repeat(sign) => format!("↻{sign}"),
             Content::Term(term) => term.0.to_string(),
         };
-        let (ink, ground) = if cell.is_committed {
-            (Colour::Panel, colour)
-        } else {
-            (colour, Colour::Panel)
-        };
+        let (ink, ground) = if cell.is_committed { (Colour::Panel, colour) } else { (colour, Colour::Panel) };
         let mut room = width;
         if let Some(term) = cell.term.filter(|_| cell.shows_term).map(|term| term.0.to_string()) {
             let badge = (0.55 + 0.6 * term.len() as f64) * em;

@@ -22,9 +22,7 @@ const LINE_PX: f64 = 29.0;
 
 /// Draws a strip. A frame without a sentence gets its instant and its headline.
 pub fn strip(frames: &[(impl Clone + Into<Option<Claim>>, Still)], detail: Detail, translate: Translate) -> Figure {
-    let are_short = frames
-        .iter()
-        .all(|(_, still)| still.cluster().nodes().all(|node| node.last_index().0 <= 5));
+    let are_short = frames.iter().all(|(_, still)| still.cluster().nodes().all(|node| node.last_index().0 <= 5));
     let frame_px = if are_short { 0.8 * FRAME_PX } else { FRAME_PX };
     let columns = if frames.len() == 4 { 2 } else { frames.len().clamp(1, 3) };
     let width = GAP_PX + columns as f64 * (frame_px + GAP_PX);
@@ -45,12 +43,7 @@ pub fn strip(frames: &[(impl Clone + Into<Option<Claim>>, Still)], detail: Detai
             };
             logs.draw(&mut figure, (left, top), frame_px, translate);
             let (below, indent) = (top + logs.height() + LINE_PX / 3.0, 2.1 * FONT_PX);
-            figure.add_mark(
-                (left + FONT_PX, below + LINE_PX / 2.0),
-                FONT_PX,
-                Colour::Ink,
-                format!("({letter})"),
-            );
+            figure.add_mark((left + FONT_PX, below + LINE_PX / 2.0), FONT_PX, Colour::Ink, format!("({letter})"));
             let mut sentences = match claim {
                 Some(claim) => vec![claim.to_string()],
                 None => vec![format!("{}:", still.shown.at), format!("{}.", headline(&cluster))],
@@ -60,13 +53,8 @@ pub fn strip(frames: &[(impl Clone + Into<Option<Claim>>, Still)], detail: Detai
             }
             let caption = Vec::from_iter(sentences.iter().map(|it| translate(it))).join(" ");
             before = Some(cluster);
-            bottom = bottom.max(paragraph(
-                &mut figure,
-                (left + indent, below),
-                frame_px - indent,
-                Colour::Ink,
-                &caption,
-            ));
+            bottom =
+                bottom.max(paragraph(&mut figure, (left + indent, below), frame_px - indent, Colour::Ink, &caption));
         }
         top = bottom + GAP_PX;
     }
@@ -89,10 +77,7 @@ fn paragraph(figure: &mut Figure, (left, top): (f64, f64), width: f64, colour: C
     let letters_max = (width / (FONT_PX * LETTER_WIDTH * 0.9)) as usize;
     let mut lines: Vec<String> = Vec::new();
     for word in text.split(' ') {
-        match lines
-            .last_mut()
-            .filter(|line| line.chars().count() + word.chars().count() < letters_max)
-        {
+        match lines.last_mut().filter(|line| line.chars().count() + word.chars().count() < letters_max) {
             Some(line) => line.extend([" ", word]),
             None => lines.push(word.to_owned()),
         }
@@ -131,9 +116,7 @@ fn overwritten(before: &Cluster, now: &Cluster, index: LogIndex, new: Term) -> O
         term_on(before, node.id, index).filter(|old| *old != new && term_on(now, node.id, index) == Some(new))
     };
     let all: Vec<Term> = now.members_only().filter_map(replaced).collect();
-    let counted = all
-        .iter()
-        .map(|term| (*term, all.iter().filter(|other| *other == term).count()));
+    let counted = all.iter().map(|term| (*term, all.iter().filter(|other| *other == term).count()));
     counted.max_by_key(|(_, count)| *count)
 }
 
@@ -145,13 +128,9 @@ fn news(before: &Cluster, now: &Cluster) -> Vec<String> {
     let (count, all) = (copies(now, index, term), now.members_only().count());
     let mut sentences = vec![format!("Entry {index} of {term} is in {count} of {all} logs.")];
     let knows_commit = |node: &Node| node.last_committed() >= index && term_on(now, node.id, index) == Some(term);
-    let has_later_commit = now
-        .nodes()
-        .any(|node| term_on(now, node.id, node.last_committed()) > Some(term));
+    let has_later_commit = now.nodes().any(|node| term_on(now, node.id, node.last_committed()) > Some(term));
     if let Some((old, count)) = overwritten(before, now, index, term) {
-        sentences.push(format!(
-            "Entry {index} of {old} was overwritten in {count} of {all} logs."
-        ));
+        sentences.push(format!("Entry {index} of {old} was overwritten in {count} of {all} logs."));
     } else if term < now.term() && now.nodes().any(knows_commit) {
         sentences.push("This older entry is committed.".to_owned());
         sentences.extend(
@@ -174,11 +153,8 @@ fn is_majority_overwritten(before: &Cluster, now: &Cluster) -> bool {
 pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
     type End = (LogIndex, Option<Term>);
     let end = |node: &Node| (node.last_index(), node.log.last().map(|entry| entry.term));
-    let all: Vec<(usize, Vec<_>)> = frames
-        .iter()
-        .map(|(_, still)| still.cluster().nodes().map(end).collect())
-        .enumerate()
-        .collect();
+    let all: Vec<(usize, Vec<_>)> =
+        frames.iter().map(|(_, still)| still.cluster().nodes().map(end).collect()).enumerate().collect();
     let rank = |position: &usize| match frames[*position].0 {
         Claim::Violated { .. }
         | Claim::Found(_)
@@ -200,20 +176,14 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
     };
     let mut points: Vec<_> = all.chunk_by(|one, next| one.1 == next.1).filter_map(best).collect();
     // With several terms, the paper's figures have one frame for each, and begin where the logs first differ.
-    let mut of_terms = Vec::from_iter(
-        points
-            .chunk_by(|one, next| one.1 == next.1)
-            .map(|same| same[same.len() - 1]),
-    );
+    let mut of_terms = Vec::from_iter(points.chunk_by(|one, next| one.1 == next.1).map(|same| same[same.len() - 1]));
     if of_terms.len() > 3 {
         let are_equal = all[of_terms[0].0].1.windows(2).all(|two| two[0] == two[1]);
         points = of_terms.split_off(are_equal.into());
     }
     if points.len() > FRAMES_USUAL {
         let cluster = |(position, _): (usize, Term)| frames[position].1.cluster();
-        let loss = points
-            .windows(2)
-            .position(|two| is_majority_overwritten(&cluster(two[0]), &cluster(two[1])));
+        let loss = points.windows(2).position(|two| is_majority_overwritten(&cluster(two[0]), &cluster(two[1])));
         // The way to such a loss is the point of the run. One more frame shows how it ends, with a refused vote if it has one.
         if let Some(loss) = loss.filter(|loss| loss + 2 < FRAMES_USUAL) {
             let (last, term) = points[points.len() - 1];

@@ -29,12 +29,9 @@ fn sources(path: &Path) -> String {
 #[test]
 fn each_word_that_the_code_names_is_in_both_glossaries() {
     let views = sources(&root().join("crates/browser/page/src/views"));
-    let tables = [
-        "browser/page/src/state/glossary",
-        "browser/recorder/src/recording/timeline_view",
-        "simulator/trace/src",
-    ]
-    .map(|folder| read(format!("crates/{folder}/words.rs")));
+    let tables =
+        ["browser/page/src/state/glossary", "browser/recorder/src/recording/timeline_view", "simulator/trace/src"]
+            .map(|folder| read(format!("crates/{folder}/words.rs")));
     let mut named: Vec<&str> = DRAWINGS.iter().map(|(key, ..)| *key).collect();
     for attribute in ["data-word=\"", "data-marks=\""] {
         named.extend(views.split(attribute).skip(1).filter_map(|rest| rest.split('"').next()));
@@ -71,11 +68,7 @@ fn both_languages_have_the_same_words_and_no_form_has_two_meanings() {
 #[test]
 fn the_docs_explain_no_word_a_second_time() {
     let docs = read("docs/reference/glossary.md").to_lowercase();
-    for form in shipped("en")
-        .words
-        .iter()
-        .flat_map(|word| word.forms.iter().chain([&word.key]))
-    {
+    for form in shipped("en").words.iter().flat_map(|word| word.forms.iter().chain([&word.key])) {
         assert!(!docs.contains(&format!("\n| {form} |")), "{form}");
     }
 }
@@ -90,10 +83,7 @@ fn the_first_occurrence_of_each_whole_word_is_marked() {
         marked("en", "Leaders determine terminals; a leader's commit index (§5)"),
         "<leader:Leaders> determine terminals; a leader's <commit-index:commit index> (<paper:§>5)"
     );
-    assert_eq!(
-        marked("de", "Fünf EINTRÄGE, ein Eintrag"),
-        "Fünf <entry:EINTRÄGE>, ein Eintrag"
-    );
+    assert_eq!(marked("de", "Fünf EINTRÄGE, ein Eintrag"), "Fünf <entry:EINTRÄGE>, ein Eintrag");
 }
 
 #[test]
@@ -134,34 +124,16 @@ fn a_search_knows_the_names_of_the_paper_and_synonyms() {
 
 #[test]
 fn a_wrong_line_is_named() {
-    for (file, line) in [
-        ("<html>", 1),
-        ("\n[a]\nx", 2),
-        ("[a] A\n[b] B\nx", 1),
-        ("[a] A\nx\n[a] B\nx", 3),
-        ("[a] A\nx\n== B\ny", 4),
-    ] {
+    for (file, line) in
+        [("<html>", 1), ("\n[a]\nx", 2), ("[a] A\n[b] B\nx", 1), ("[a] A\nx\n[a] B\nx", 3), ("[a] A\nx\n== B\ny", 4)]
+    {
         assert_eq!(Glossary::parse(file).err(), Some(line), "{file}");
     }
 }
 
 #[test]
 fn random_files_never_panic_and_pieces_keep_the_text() {
-    let parts = [
-        "\n[b] B\n",
-        "\nforms:",
-        "\n",
-        "==",
-        "[",
-        ",",
-        " ",
-        "İ",
-        "ß",
-        "Ä",
-        "§",
-        "a",
-        "😀",
-    ];
+    let parts = ["\n[b] B\n", "\nforms:", "\n", "==", "[", ",", " ", "İ", "ß", "Ä", "§", "a", "😀"];
     let mut seed = 1_u64;
     let mut random = || -> String {
         let part = |_| {
@@ -177,14 +149,7 @@ fn random_files_never_panic_and_pieces_keep_the_text() {
         };
         let text = random();
         marked += glossary.find(&text).len();
-        assert_eq!(
-            glossary
-                .pieces(&text)
-                .iter()
-                .map(|(piece, _)| *piece)
-                .collect::<String>(),
-            text
-        );
+        assert_eq!(glossary.pieces(&text).iter().map(|(piece, _)| *piece).collect::<String>(), text);
     }
     assert!(marked > 50, "{marked}");
 }

@@ -37,11 +37,7 @@ pub fn with_values(excerpt: &Excerpt, values: &[CodeValue]) -> Vec<ValuedLine> {
                 start = end;
             }
             pieces.push((text[start..].to_owned(), None));
-            ValuedLine {
-                number: line.number,
-                indent: indent(&line.text) - shared,
-                pieces,
-            }
+            ValuedLine { number: line.number, indent: indent(&line.text) - shared, pieces }
         })
         .collect()
 }
@@ -70,18 +66,11 @@ mod tests {
             value: value.to_owned(),
             question: String::new(),
         });
-        let shown = with_values(&Excerpt::find_all(file, "a")[0], &values)
-            .into_iter()
-            .map(|line| {
-                let pieces = line
-                    .pieces
-                    .into_iter()
-                    .map(|(text, value)| text + &value.map(|it| it.value).unwrap_or_default());
-                format!("{} {} {}", line.number, line.indent, pieces.collect::<String>())
-            });
-        assert_eq!(
-            shown.collect::<Vec<_>>(),
-            ["9 0 if it.term2 > term_at(term1) {", "10 4 term"]
-        );
+        let shown = with_values(&Excerpt::find_all(file, "a")[0], &values).into_iter().map(|line| {
+            let pieces =
+                line.pieces.into_iter().map(|(text, value)| text + &value.map(|it| it.value).unwrap_or_default());
+            format!("{} {} {}", line.number, line.indent, pieces.collect::<String>())
+        });
+        assert_eq!(shown.collect::<Vec<_>>(), ["9 0 if it.term2 > term_at(term1) {", "10 4 term"]);
     }
 }

@@ -97,9 +97,7 @@ pub fn tally(candidate: &Node) -> Option<Tally> {
     let status = candidate.status.as_ref()?;
     let is_older = status.configuration_index == LogIndex::ZERO
         || status.role != raft_core::Role::Leader
-        || candidate
-            .entry(status.configuration_index)
-            .is_some_and(|entry| entry.term < status.term);
+        || candidate.entry(status.configuration_index).is_some_and(|entry| entry.term < status.term);
     let votes = (candidate.vote_threshold).count(&status.configuration, &|id| status.votes.contains(&id));
     let is_won_otherwise = status.role == raft_core::Role::Leader && !votes.weakest().is_enough();
     (is_older && !is_won_otherwise).then(|| votes.weakest())
@@ -157,10 +155,7 @@ mod tests {
             node.status.as_mut().unwrap().voted_for = Some(id(3));
         });
         cluster.set(id(5), |node| node.power = RunState::Off);
-        let said: Vec<String> = votes(&cluster, id(1))
-            .into_iter()
-            .map(|vote| vote.why.to_string())
-            .collect();
+        let said: Vec<String> = votes(&cluster, id(1)).into_iter().map(|vote| vote.why.to_string()).collect();
         assert_eq!(
             said,
             [

@@ -47,54 +47,21 @@ impl Keeping {
 
 /// Returns the values that survive a crash.
 pub fn on_disk(node: &Node, status: &Status) -> Vec<Field> {
-    let (id, stored, base, last) = (
-        node.id,
-        status.durable_hard_state,
-        status.snapshot_index,
-        status.durable_index,
-    );
+    let (id, stored, base, last) = (node.id, status.durable_hard_state, status.snapshot_index, status.durable_index);
     let mut fields = vec![
-        field(
-            id,
-            "currentTerm",
-            stored.term.0.to_string(),
-            "the highest term that it has met",
-            "term",
-        ),
-        field(
-            id,
-            "votedFor",
-            number(stored.voted_for),
-            "the node with its vote in this term",
-            "vote",
-        ),
+        field(id, "currentTerm", stored.term.0.to_string(), "the highest term that it has met", "term"),
+        field(id, "votedFor", number(stored.voted_for), "the node with its vote in this term", "vote"),
     ];
     if base > LogIndex::ZERO {
         fields.push(at(
-            field(
-                id,
-                "snapshot",
-                format!("1–{base}"),
-                "the result of these entries",
-                &format!("entry {base}"),
-            ),
+            field(id, "snapshot", format!("1–{base}"), "the result of these entries", &format!("entry {base}")),
             id,
             base,
         ));
     }
-    let entries = if last > base {
-        format!("{}–{last}", base.next())
-    } else {
-        NOTHING.to_owned()
-    };
+    let entries = if last > base { format!("{}–{last}", base.next()) } else { NOTHING.to_owned() };
     fields.push(at(
-        field(
-            id,
-            "log",
-            entries,
-            "the entries that it has flushed",
-            &format!("entry {}", last.max(base.next())),
-        ),
+        field(id, "log", entries, "the entries that it has flushed", &format!("entry {}", last.max(base.next()))),
         id,
         last,
     ));
@@ -127,13 +94,7 @@ pub fn in_memory(node: &Node, status: &Status, now: Instant) -> Vec<Field> {
             if status.role == Role::Leader { "role" } else { "leads" },
         ),
         at(
-            field(
-                id,
-                "commitIndex",
-                status.commit_index.to_string(),
-                "it knows of commits up to here",
-                "commitIndex",
-            ),
+            field(id, "commitIndex", status.commit_index.to_string(), "it knows of commits up to here", "commitIndex"),
             id,
             status.commit_index,
         ),
@@ -165,13 +126,7 @@ pub fn in_memory(node: &Node, status: &Status, now: Instant) -> Vec<Field> {
         fields.push(row);
     }
     if node.queues.count == 0 {
-        fields.push(field(
-            id,
-            "queues",
-            NOTHING.to_owned(),
-            "it builds them from committed entries",
-            "commitIndex",
-        ));
+        fields.push(field(id, "queues", NOTHING.to_owned(), "it builds them from committed entries", "commitIndex"));
     }
     if status.deadline != Instant::NEVER {
         // In steps of 10 ms: nobody can read faster changes.
@@ -184,11 +139,7 @@ pub fn in_memory(node: &Node, status: &Status, now: Instant) -> Vec<Field> {
             id,
             "timer",
             left,
-            if status.role == Role::Leader {
-                "next heartbeat"
-            } else {
-                "election timer"
-            },
+            if status.role == Role::Leader { "next heartbeat" } else { "election timer" },
             "timer",
         ));
     }
@@ -207,10 +158,9 @@ pub fn details(node: &Node, status: &Status) -> Vec<(&'static str, String)> {
     rows.extend(node.lacks_room.clone().map(|why| ("no disk space", why)));
     rows.extend(node.storage.as_ref().map(|storage| match storage {
         Storage::Opfs => ("on disk", format!("{} bytes, private file", status.disk_bytes)),
-        Storage::Process { pid, in_memory } => (
-            if *in_memory { "in memory" } else { "on disk" },
-            format!("{} bytes, process {pid}", status.disk_bytes),
-        ),
+        Storage::Process { pid, in_memory } => {
+            (if *in_memory { "in memory" } else { "on disk" }, format!("{} bytes, process {pid}", status.disk_bytes))
+        }
         Storage::Memory { why } | Storage::Tab { why } => ("in memory", format!("{} bytes: {why}", status.disk_bytes)),
     }));
     if !node.is_up() {
@@ -227,10 +177,7 @@ pub fn details(node: &Node, status: &Status) -> Vec<(&'static str, String)> {
             behind => format!("{behind} entries"),
         },
     ));
-    rows.push((
-        "timeout factor",
-        members::stretch(node).unwrap_or_else(|| "×1".to_owned()),
-    ));
+    rows.push(("timeout factor", members::stretch(node).unwrap_or_else(|| "×1".to_owned())));
     rows.extend(status.transfer_to.map(|to| ("hands over to", to.to_string())));
     if status.role == Role::PreCandidate {
         rows.push(("pre-votes from", node::node_numbers(status.votes.iter().copied())));
@@ -289,6 +236,5 @@ fn at(mut field: Field, id: NodeId, index: LogIndex) -> Field {
 }
 
 fn number(node: Option<NodeId>) -> String {
-    node.filter(|node| *node != NodeId::NOBODY)
-        .map_or(NOTHING.to_owned(), |node| node.0.to_string())
+    node.filter(|node| *node != NodeId::NOBODY).map_or(NOTHING.to_owned(), |node| node.0.to_string())
 }

@@ -36,9 +36,7 @@ impl Selection {
             Selection::Leader => cluster.leader().map_or("No leader".to_owned(), Node::label),
             Selection::Node(id) => cluster.node(*id).map(Node::label).unwrap_or_default(),
             Selection::Entry(id, index)
-                if cluster
-                    .node(*id)
-                    .is_some_and(|node| entry::is_in_snapshot(node, *index)) =>
+                if cluster.node(*id).is_some_and(|node| entry::is_in_snapshot(node, *index)) =>
             {
                 format!("The snapshot of {id}")
             }

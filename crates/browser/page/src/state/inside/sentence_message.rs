@@ -11,16 +11,8 @@ const NEAR: Duration = Duration::from_millis(1_000);
 
 /// Returns the message that has caused what a sentence tells, or one that it says is sent.
 pub fn message_of(sentence: &Sentence, lanes: &Lanes) -> Option<Flight> {
-    let distance = |flight: &Flight| {
-        flight
-            .sent
-            .0
-            .abs_diff(sentence.at.0)
-            .min(flight.ends.0.abs_diff(sentence.at.0))
-    };
-    let near = lanes
-        .messages()
-        .filter(|flight| distance(flight) <= NEAR.0 && is_meant(sentence, flight));
+    let distance = |flight: &Flight| flight.sent.0.abs_diff(sentence.at.0).min(flight.ends.0.abs_diff(sentence.at.0));
+    let near = lanes.messages().filter(|flight| distance(flight) <= NEAR.0 && is_meant(sentence, flight));
     near.min_by_key(|flight| (distance(flight), !flight.arrives)).copied()
 }
 
@@ -30,11 +22,7 @@ fn is_meant(sentence: &Sentence, flight: &Flight) -> bool {
     match (&sentence.claim, flight.summary) {
         (C::TimesOut { node, term: None, .. }, M::PreVote { .. }) => from == *node && flight.ends > sentence.at,
         (
-            C::TimesOut {
-                node, term: Some(term), ..
-            }
-            | C::Stands { node, term, .. }
-            | C::Competes { node, term },
+            C::TimesOut { node, term: Some(term), .. } | C::Stands { node, term, .. } | C::Competes { node, term },
             M::RequestVote { .. },
         ) => (from, flight.term()) == (*node, *term),
         (C::Written { leader, index, .. } | C::CannotCommit { leader, index, .. }, M::Append { first, last, .. }) => {
@@ -52,13 +40,7 @@ fn is_meant(sentence: &Sentence, flight: &Flight) -> bool {
         }
         (C::GoesBack { leader, node, .. }, M::Refused { .. }) => (from, to) == (*node, *leader),
         (C::Confirmed { leader }, M::Matched { .. }) => to == *leader,
-        (
-            C::StepsDown {
-                node,
-                newer: Some(term),
-            },
-            _,
-        ) => (to, flight.term()) == (*node, *term),
+        (C::StepsDown { node, newer: Some(term) }, _) => (to, flight.term()) == (*node, *term),
         (C::Follows { node, leader }, M::Append { .. } | M::Heartbeat { .. }) => (from, to) == (*leader, *node),
         (C::Drops { node, .. } | C::Copies { node, .. } | C::Overwrites { node, .. }, M::Append { .. })
         | (C::GetsSnapshot { node, .. }, M::Snapshot { done: true, .. }) => to == *node,

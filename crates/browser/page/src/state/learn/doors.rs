@@ -55,9 +55,7 @@ impl Door {
 impl Doors {
     /// Reports whether the learner has begun anything.
     pub fn has_progress(&self) -> bool {
-        let mut cards = [&self.dares, &self.lessons, &self.questions]
-            .into_iter()
-            .flat_map(|door| &door.0);
+        let mut cards = [&self.dares, &self.lessons, &self.questions].into_iter().flat_map(|door| &door.0);
         cards.any(|(_, reached)| *reached != Reached::Nothing)
     }
 
@@ -114,11 +112,7 @@ mod tests {
     }
 
     fn doors([dares, lessons, questions]: [&str; 3]) -> Doors {
-        Doors {
-            dares: door('d', dares),
-            lessons: door('l', lessons),
-            questions: door('q', questions),
-        }
+        Doors { dares: door('d', dares), lessons: door('l', lessons), questions: door('q', questions) }
     }
 
     #[test]

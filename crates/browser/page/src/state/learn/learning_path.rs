@@ -80,11 +80,7 @@ impl LearningPath {
                 stations.push(Station { lesson, cards });
             }
         }
-        Outline {
-            stations,
-            questions,
-            others: names,
-        }
+        Outline { stations, questions, others: names }
     }
 
     /// Returns the text in which a search looks for a card: what the card shows, and all names of its topics.
@@ -127,9 +123,7 @@ impl Outline {
     pub fn after(&self, name: &str) -> Option<String> {
         let lessons: Vec<String> = self.stations.iter().map(|station| station.lesson.clone()).collect();
         let beneath = self.stations.iter().map(|station| &station.cards);
-        let mut pairs = beneath
-            .chain([&lessons, &self.questions, &self.others])
-            .flat_map(|list| list.windows(2));
+        let mut pairs = beneath.chain([&lessons, &self.questions, &self.others]).flat_map(|list| list.windows(2));
         pairs.find(|pair| pair[0] == name).map(|pair| pair[1].clone())
     }
 }

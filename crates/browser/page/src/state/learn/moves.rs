@@ -21,10 +21,7 @@ pub struct Move {
 pub fn moves(story: &Story, began: Instant, shown: Option<Place>) -> Vec<Move> {
     let mut moves: Vec<Move> = Vec::new();
     for episode in story.episodes().iter().filter(|episode| episode.began > began) {
-        let place = |told| Place {
-            episode: episode.number,
-            told,
-        };
+        let place = |told| Place { episode: episode.number, told };
         if episode.author == Some(Author::Person) {
             moves.push(Move {
                 heading: episode.heading.clone(),
@@ -35,9 +32,7 @@ pub fn moves(story: &Story, began: Instant, shown: Option<Place>) -> Vec<Move> {
         }
         // An episode without an action belongs to the move before it.
         let Some(last) = moves.last_mut() else { continue };
-        let seen = (1..)
-            .zip(&episode.sentences)
-            .filter(|(told, _)| Some(place(*told)) <= shown);
+        let seen = (1..).zip(&episode.sentences).filter(|(told, _)| Some(place(*told)) <= shown);
         let decisive = seen.filter(|(_, told)| is_decisive(&told.claim));
         last.turns.extend(decisive.map(|(_, told)| told.claim.to_string()));
         last.is_shown |= shown.is_some_and(|shown| shown.episode == episode.number);

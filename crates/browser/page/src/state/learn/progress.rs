@@ -46,17 +46,9 @@ pub fn merged(before: &Bookmark, now: &Bookmark, stored: Bookmark) -> Bookmark {
     let has_restarted = !now.done.starts_with(&before.done);
     let is_finished = stored.is_finished || now.is_finished;
     if stored.script != now.script || has_restarted {
-        return Bookmark {
-            best,
-            is_finished,
-            ..now.clone()
-        };
+        return Bookmark { best, is_finished, ..now.clone() };
     }
-    let mut merged = Bookmark {
-        best,
-        is_finished,
-        ..stored
-    };
+    let mut merged = Bookmark { best, is_finished, ..stored };
     for new in &now.done[before.done.len()..] {
         merged.done.retain(|(step, _)| *step != new.0);
         merged.done.push(*new);
@@ -72,9 +64,7 @@ pub fn merged(before: &Bookmark, now: &Bookmark, stored: Bookmark) -> Bookmark {
 
 /// Returns the name of a lesson in addresses: that of its file, without the number that orders the files.
 pub fn short_name(file: &str) -> &str {
-    let numbered = file
-        .split_once('-')
-        .filter(|(number, _)| number.bytes().all(|byte| byte.is_ascii_digit()));
+    let numbered = file.split_once('-').filter(|(number, _)| number.bytes().all(|byte| byte.is_ascii_digit()));
     numbered.map_or(file, |(_, name)| name)
 }
 
@@ -124,39 +114,26 @@ mod tests {
         assert_eq!(stored(&bookmark), format!("2:{fields}\0"));
         for text in [stored(&bookmark), format!("1:{fields}")] {
             assert_eq!(restored("star", &text).as_ref(), Some(&bookmark));
-            assert!(
-                text.char_indices()
-                    .all(|(end, _)| restored("star", &text[..end]).is_none())
-            );
+            assert!(text.char_indices().all(|(end, _)| restored("star", &text[..end]).is_none()));
         }
     }
 
     #[test]
     fn a_lesson_that_was_finished_with_fewer_steps_stays_finished() {
         for (name, steps) in STEPS_IN_VERSION_1 {
-            let about = About {
-                steps: steps as u32 + 2,
-                ..About::default()
-            };
+            let about = About { steps: steps as u32 + 2, ..About::default() };
             for done in 1..=steps {
                 let text = stored(&at(done as u32 - 1, &Vec::from_iter(0..done as u32)));
                 let old = restored(name, &format!("1:{}", &text[2..text.len() - 1])).unwrap();
                 assert_eq!(is_done(&about, &old), done == steps, "{name}, {done}");
-                let again = Bookmark {
-                    script: 1,
-                    ..at(0, &[0])
-                };
+                let again = Bookmark { script: 1, ..at(0, &[0]) };
                 assert_eq!(is_done(&about, &merged(&old, &again, old.clone())), done == steps);
             }
         }
     }
 
     fn at(step: u32, done: &[u32]) -> Bookmark {
-        Bookmark {
-            step,
-            done: done.iter().map(|step| (*step, 0)).collect(),
-            ..Bookmark::default()
-        }
+        Bookmark { step, done: done.iter().map(|step| (*step, 0)).collect(), ..Bookmark::default() }
     }
 
     #[test]

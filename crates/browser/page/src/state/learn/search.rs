@@ -36,24 +36,15 @@ pub fn search<T>(things: Vec<(T, String)>, query: &str) -> Found<T> {
         (thing, count + usize::from(has_phrase))
     }));
     let most = counted.iter().map(|(_, count)| *count).max().unwrap_or(0);
-    let best = counted
-        .into_iter()
-        .filter(|(_, count)| *count == most && 2 * most >= words.len());
-    Found {
-        all: best.map(|(thing, _)| thing).collect(),
-        is_exact: most >= words.len(),
-    }
+    let best = counted.into_iter().filter(|(_, count)| *count == most && 2 * most >= words.len());
+    Found { all: best.map(|(thing, _)| thing).collect(), is_exact: most >= words.len() }
 }
 
 fn has_word(text: &str, word: &str) -> bool {
     let lower = word.to_lowercase();
     let stem = ENDINGS.iter().find_map(|ending| lower.strip_suffix(ending));
     // An ending can double the last letter, as in "snapshotting".
-    let stem = stem.map(|stem| {
-        stem.strip_suffix('t')
-            .filter(|rest| rest.ends_with('t'))
-            .unwrap_or(stem)
-    });
+    let stem = stem.map(|stem| stem.strip_suffix('t').filter(|rest| rest.ends_with('t')).unwrap_or(stem));
     text.contains(stem.filter(|stem| stem.len() >= STEM_LETTERS_MIN).unwrap_or(&lower)) || text.contains(&spaced(word))
 }
 

@@ -25,11 +25,7 @@ impl StepForm {
         let step = &mut self.step;
         let known = |text: &str| findings.sentences.iter().find(|it| it.text == text);
         let condition = known(&step.condition).filter(|it| it.truth != Truth::False);
-        step.condition = condition
-            .or(findings.sentences.first())
-            .cloned()
-            .unwrap_or_default()
-            .text;
+        step.condition = condition.or(findings.sentences.first()).cloned().unwrap_or_default().text;
         step.choices.resize(step.choices.len().max(2), Default::default());
         for (_, sentence) in &mut step.choices {
             *sentence = known(&sentence.text).cloned().unwrap_or_default();
@@ -99,22 +95,11 @@ pub fn stored(draft: &Draft, form: Option<&StepForm>) -> String {
 
 /// Returns what [`stored`] was given, or `None` if the text is damaged.
 pub fn restored(text: &str) -> Option<(Draft, Option<StepForm>)> {
-    let bytes = text
-        .strip_prefix(VERSION)?
-        .chars()
-        .map(|letter| u8::try_from(letter).ok());
+    let bytes = text.strip_prefix(VERSION)?.chars().map(|letter| u8::try_from(letter).ok());
     let bytes = bytes.collect::<Option<Vec<u8>>>()?;
     let ((draft, form), rest): ((_, Option<_>), _) = postcard::take_from_bytes(&bytes).ok()?;
     let run = postcard::from_bytes(rest).unwrap_or_default();
-    Some((
-        draft,
-        form.map(|(position, step, findings)| StepForm {
-            position,
-            step,
-            findings,
-            run,
-        }),
-    ))
+    Some((draft, form.map(|(position, step, findings)| StepForm { position, step, findings, run })))
 }
 
 #[cfg(test)]
@@ -123,20 +108,11 @@ mod tests {
 
     #[test]
     fn an_unfinished_step_is_stored_with_its_run_and_an_earlier_one_opens_without() {
-        let draft = Draft {
-            title: "Votes".to_owned(),
-            ..Draft::default()
-        };
-        let mut form = StepForm {
-            run: Some(("abc".to_owned(), Instant(7))),
-            ..StepForm::default()
-        };
+        let draft = Draft { title: "Votes".to_owned(), ..Draft::default() };
+        let mut form = StepForm { run: Some(("abc".to_owned(), Instant(7))), ..StepForm::default() };
         let (opened, unfinished) = restored(&stored(&draft, Some(&form))).unwrap();
         let whole = unfinished.unwrap().placed_in(opened);
-        assert_eq!(
-            (&whole.title[..], &whole.run[..], whole.start),
-            ("Votes", "abc", Instant(7))
-        );
+        assert_eq!((&whole.title[..], &whole.run[..], whole.start), ("Votes", "abc", Instant(7)));
 
         form.run = None;
         let earlier = postcard::to_vec(&(&draft, Some((form.position, &form.step, &form.findings)))).unwrap();

@@ -32,10 +32,7 @@ mod tests {
         let node = |id: u8| StillNode {
             role: None,
             term: Term(1),
-            cut: (1..=5)
-                .filter(|other| side.contains(other) != side.contains(&id))
-                .map(NodeId)
-                .collect(),
+            cut: (1..=5).filter(|other| side.contains(other) != side.contains(&id)).map(NodeId).collect(),
             log: Vec::new(),
         };
         Still((1..=5).map(node).collect())

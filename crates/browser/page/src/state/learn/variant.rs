@@ -30,17 +30,11 @@ impl Display for Variant {
         match self.is_live {
             // Figure 8 has no such entries. A learner must not take its loss for the work of a broken Raft.
             _ if missing == [Rule::NoOpOnElection] && !self.is_edited => {
-                write!(
-                    f,
-                    "The nodes run without {}. That delays commits, but is safe.",
-                    titles(&missing)
-                )
+                write!(f, "The nodes run without {}. That delays commits, but is safe.", titles(&missing))
             }
-            _ if !missing.is_empty() => write!(
-                f,
-                "This is not correct Raft: the nodes run without {}.",
-                titles(&missing)
-            ),
+            _ if !missing.is_empty() => {
+                write!(f, "This is not correct Raft: the nodes run without {}.", titles(&missing))
+            }
             _ if self.is_edited => f.write_str("This is not Raft itself: the nodes run with an edit."),
             _ if off.is_empty() => f.write_str("The nodes use all extensions of Raft."),
             true if is_basic => f.write_str("Until you leave this step, your cluster runs the paper's basic Raft."),
@@ -58,12 +52,7 @@ mod tests {
     #[test]
     fn edited_raft_is_not_called_the_papers_raft() {
         for features in [Features::NONE, Features::default()] {
-            let variant = Variant {
-                features,
-                rules: Rules::default(),
-                is_edited: true,
-                is_live: false,
-            };
+            let variant = Variant { features, rules: Rules::default(), is_edited: true, is_live: false };
             assert!(variant.to_string().starts_with("This is not Raft itself"));
         }
     }
@@ -71,21 +60,10 @@ mod tests {
     #[test]
     fn raft_without_any_one_rule_is_not_called_the_papers_raft() {
         for (rule, is_live) in Rule::ALL.iter().flat_map(|rule| [(*rule, false), (*rule, true)]) {
-            let with = |rules| {
-                Variant {
-                    features: Features::NONE,
-                    rules,
-                    is_edited: false,
-                    is_live,
-                }
-                .to_string()
-            };
+            let with = |rules| Variant { features: Features::NONE, rules, is_edited: false, is_live }.to_string();
             assert!(with(Rules::default()).contains("the paper's basic Raft"));
             let ablated = with(Rules::without(rule));
-            assert!(
-                !ablated.contains("basic Raft") && ablated.contains(trace::rules::title(rule)),
-                "{ablated}"
-            );
+            assert!(!ablated.contains("basic Raft") && ablated.contains(trace::rules::title(rule)), "{ablated}");
         }
     }
 }

@@ -58,11 +58,7 @@ pub fn why(cluster: &Cluster, now: Instant, selected: Option<(NodeId, LogIndex)>
             };
         }
     }
-    if cluster.has_lacked_rule
-        && matches!(
-            explanation.title,
-            CommitClaim::Committed(_) | CommitClaim::AllCommitted(_)
-        )
+    if cluster.has_lacked_rule && matches!(explanation.title, CommitClaim::Committed(_) | CommitClaim::AllCommitted(_))
     {
         explanation.reasons.retain(|reason| !reason.rests_on_rules());
         let is_off = cluster.rules != Rules::default();
@@ -92,20 +88,13 @@ fn with_all_rules(cluster: &Cluster, now: Instant, selected: Option<(NodeId, Log
     }
     if leader.last_committed() < commit_index && has_other_entry(cluster, leader, commit_index) {
         let reasons = vec![CommitClaim::HasOtherEntry(leader.id, commit_index)];
-        return Some(CommitExplanation::held(
-            leader.term(),
-            CommitClaim::LeaderLacks,
-            reasons,
-            "Raft §5.4.1",
-        ));
+        return Some(CommitExplanation::held(leader.term(), CommitClaim::LeaderLacks, reasons, "Raft §5.4.1"));
     }
     if let Some(other) = selected.and_then(|(id, index)| other_entry(cluster, leader, cluster.node(id)?, index)) {
         return Some(other);
     }
     // An entry that the leader does not have will never be committed at this place.
-    let selected = selected
-        .map(|(_, index)| index)
-        .filter(|index| *index <= status.last_index);
+    let selected = selected.map(|(_, index)| index).filter(|index| *index <= status.last_index);
     Some(match selected {
         Some(index) if index <= commit_index => committed(cluster, leader, status, index),
         Some(index) => uncommitted(cluster, leader, status, index, now),
@@ -116,14 +105,7 @@ fn with_all_rules(cluster: &Cluster, now: Instant, selected: Option<(NodeId, Log
 
 impl CommitExplanation {
     fn held(term: Term, title: CommitClaim, reasons: Vec<CommitClaim>, paper: &'static str) -> CommitExplanation {
-        CommitExplanation {
-            held: true,
-            term,
-            title,
-            reasons,
-            paper,
-            copies: Vec::new(),
-        }
+        CommitExplanation { held: true, term, title, reasons, paper, copies: Vec::new() }
     }
 
     /// Returns the reasons in words.
@@ -153,11 +135,7 @@ fn lacks_committed(cluster: &Cluster, leader: &Node) -> CommitExplanation {
     let committed = cluster.commit_index();
     let holders = cluster.nodes().filter(|node| node.last_index() >= committed);
     let holders: Vec<NodeId> = holders.map(|node| node.id).collect();
-    let mut reasons = vec![CommitClaim::LogEndsEarlier {
-        committed,
-        leader: leader.id,
-        last: leader.last_index(),
-    }];
+    let mut reasons = vec![CommitClaim::LogEndsEarlier { committed, leader: leader.id, last: leader.last_index() }];
     let title = if holders.is_empty() {
         CommitClaim::Lost
     } else {
@@ -228,26 +206,12 @@ fn other_entry(cluster: &Cluster, leader: &Node, node: &Node, index: LogIndex) -
 fn conflict(leader: &Node, node: &Node) -> Option<CommitExplanation> {
     /// How many of the last entries are compared. This happens for each frame.
     const COMPARED_MAX: u64 = 256;
-    let both = leader
-        .status
-        .as_ref()?
-        .commit_index
-        .min(node.status.as_ref()?.commit_index);
-    let differs = |index: &LogIndex| {
-        node.entry(*index)
-            .zip(leader.entry(*index))
-            .is_some_and(|(own, leaders)| own != leaders)
-    };
-    let index = (both.0.saturating_sub(COMPARED_MAX) + 1..=both.0)
-        .map(LogIndex)
-        .find(differs)?;
+    let both = leader.status.as_ref()?.commit_index.min(node.status.as_ref()?.commit_index);
+    let differs =
+        |index: &LogIndex| node.entry(*index).zip(leader.entry(*index)).is_some_and(|(own, leaders)| own != leaders);
+    let index = (both.0.saturating_sub(COMPARED_MAX) + 1..=both.0).map(LogIndex).find(differs)?;
     let reasons = vec![CommitClaim::DifferAt(leader.id, node.id, index)];
-    Some(CommitExplanation::held(
-        leader.term(),
-        CommitClaim::Differ,
-        reasons,
-        "Raft §5.4.1, §5.4.3",
-    ))
+    Some(CommitExplanation::held(leader.term(), CommitClaim::Differ, reasons, "Raft §5.4.1, §5.4.3"))
 }
 
 /// Explains why a committed entry is never lost.
@@ -275,10 +239,7 @@ fn is_stored(leader: &Node, status: &Status, id: NodeId, index: LogIndex) -> boo
     if id == leader.id {
         return status.durable_index >= index;
     }
-    status
-        .progress
-        .iter()
-        .any(|progress| progress.id == id && progress.match_index >= index)
+    status.progress.iter().any(|progress| progress.id == id && progress.match_index >= index)
 }
 
 fn copies(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -> Vec<(NodeId, Copy)> {
@@ -309,9 +270,7 @@ fn copies(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) ->
 
 /// Explains why there is no leader.
 fn leaderless(cluster: &Cluster) -> CommitExplanation {
-    let mut followed = voters(cluster)
-        .filter(|node| node.is_up())
-        .filter_map(|node| node.status.as_ref()?.leader);
+    let mut followed = voters(cluster).filter(|node| node.is_up()).filter_map(|node| node.status.as_ref()?.leader);
     if let Some(leader) = followed.find(|id| cluster.node(*id).is_none()) {
         let (title, advice) = (CommitClaim::Unobserved(leader), vec![CommitClaim::TransferAdvice]);
         return CommitExplanation::held(cluster.term(), title, advice, "Raft §6");
@@ -330,10 +289,7 @@ fn counted(cluster: &Cluster, leader: &Node, status: &Status, index: LogIndex) -
     let counts = |id| is_stored(leader, status, id, index) && !cluster.node(id).is_some_and(Node::is_rejoining);
     let tally = leader.threshold.count(&status.configuration, &counts).weakest();
     match leader.entry(index).map(|entry| entry.term) {
-        _ if !tally.is_enough() => CommitClaim::Copies {
-            copies: tally.count,
-            needed: tally.needed,
-        },
+        _ if !tally.is_enough() => CommitClaim::Copies { copies: tally.count, needed: tally.needed },
         _ if !cluster.edits.is_empty() => CommitClaim::CountsEnough,
         Some(term) if term < status.term && cluster.rules.commit_own_term_only => {
             CommitClaim::OlderTerm(leader.id, term)
@@ -367,10 +323,7 @@ mod tests {
     /// Node 1 leads term 2 with three entries: one is committed, and the second is from term 1.
     fn three() -> Cluster {
         let mut cluster = example(&[(Role::Leader, 2), (Role::Follower, 2), (Role::Follower, 2)]);
-        let entry = |term| Entry {
-            term: Term(term),
-            payload: Payload::NoOp,
-        };
+        let entry = |term| Entry { term: Term(term), payload: Payload::NoOp };
         for id in [1, 2, 3] {
             cluster.set(NodeId(id), |node| {
                 let Some(status) = &mut node.status else { return };
@@ -401,11 +354,7 @@ mod tests {
         let why = explain(2);
         assert_eq!(why.title.to_string(), "Why is entry 2 not committed?");
         assert_eq!(why.paper, "Raft §5.4.2, figure 8");
-        let copies = [
-            (NodeId(1), Copy::Counted),
-            (TWO, Copy::Counted),
-            (NodeId(3), Copy::Missing),
-        ];
+        let copies = [(NodeId(1), Copy::Counted), (TWO, Copy::Counted), (NodeId(3), Copy::Missing)];
         assert_eq!(why.copies, copies);
     }
 
@@ -414,11 +363,7 @@ mod tests {
         let why = explain(3);
         assert_eq!(why.title.to_string(), "Why is entry 3 not committed?");
         assert!(why.text().contains("it has 1 of the 2 copies"), "{}", why.text());
-        assert_eq!(
-            why.copies[1],
-            (TWO, Copy::There),
-            "the leader does not know about it yet"
-        );
+        assert_eq!(why.copies[1], (TWO, Copy::There), "the leader does not know about it yet");
         assert_eq!(explain(1).title.to_string(), "Entry 1 is committed.");
     }
 

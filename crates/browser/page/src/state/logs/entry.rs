@@ -24,10 +24,7 @@ pub fn short(entry: &Entry<Command>) -> String {
         Payload::Command(Command::RaiseQueueLimit) => return "new limit".to_owned(),
         Payload::Command(Command::NameHistory { .. }) => return "new name".to_owned(),
         Payload::Command(Command::AdmitDisk { .. }) => return "new disk".to_owned(),
-        Payload::Command(Command::Write {
-            write: Write::CreateQueue { label },
-            ..
-        }) => format!("create {label}"),
+        Payload::Command(Command::Write { write: Write::CreateQueue { label }, .. }) => format!("create {label}"),
         Payload::Command(Command::Write { write, .. }) => write.short(),
     };
     shortened(&text, LETTERS_MAX)
@@ -40,21 +37,14 @@ pub fn summary(cluster: &Cluster) -> String {
             return format!("{}: its log is not known.", node.label());
         };
         // A node that is down has no queues, and so has applied nothing.
-        let applied = if node.is_up() {
-            status.last_applied
-        } else {
-            LogIndex::ZERO
-        };
+        let applied = if node.is_up() { status.last_applied } else { LogIndex::ZERO };
         let is_committed = |index: &LogIndex| cluster.mark(node, *index) == Some(EntryMark::CommittedUnawares);
         let known = node.last_committed();
         let later = (known.0 + 1..=cluster.commit_index().min(status.last_index).0).map(LogIndex);
         let committed = later.rev().find(is_committed).unwrap_or(known);
         match status.last_index.0 {
             1 => format!("{}: 1 entry, {committed} committed, {applied} applied.", node.label()),
-            last => format!(
-                "{}: {last} entries, {committed} committed, {applied} applied.",
-                node.label()
-            ),
+            last => format!("{}: {last} entries, {committed} committed, {applied} applied.", node.label()),
         }
     });
     texts.collect::<Vec<String>>().join(" ")
@@ -62,9 +52,7 @@ pub fn summary(cluster: &Cluster) -> String {
 
 /// Reports whether a node's snapshot replaces an entry. The past of a long log also lacks entries that none replaces.
 pub fn is_in_snapshot(node: &Node, index: LogIndex) -> bool {
-    node.status
-        .as_ref()
-        .is_some_and(|status| index <= status.snapshot_index)
+    node.status.as_ref().is_some_and(|status| index <= status.snapshot_index)
 }
 
 /// What the card claims about an entry of a node.
@@ -121,10 +109,7 @@ impl Display for EntryClaim {
             EntryClaim::InLogs(holders) => return write!(f, "in the logs of {}", node_names(holders)),
             EntryClaim::InForce => return f.write_str("This configuration is in force on this node."),
             EntryClaim::Repeats(first) => {
-                return write!(
-                    f,
-                    "The client sent this write again. It is the same write as entry {first}."
-                );
+                return write!(f, "The client sent this write again. It is the same write as entry {first}.");
             }
         };
         write!(f, "{} {what}", if is_so { "✓" } else { "not yet" })
@@ -171,10 +156,9 @@ pub fn in_general(cluster: &Cluster, node: &Node, index: LogIndex) -> Option<InG
             "With a session, the cluster recognizes writes that a client sends again, and applies them once (§8).",
             false,
         ),
-        None if is_in_snapshot(node, index) => (
-            "A follower that lacks some of them receives this snapshot instead (figure 13).",
-            false,
-        ),
+        None if is_in_snapshot(node, index) => {
+            ("A follower that lacks some of them receives this snapshot instead (figure 13).", false)
+        }
         _ => return None,
     };
     Some(InGeneral {
@@ -210,10 +194,7 @@ mod tests {
             payload: Payload::Command(Command::Write {
                 session: SessionId { index: 1, nonce: 7 },
                 sequence: Sequence(sequence),
-                write: Write::Push {
-                    qid: ftqueue::QueueId(1),
-                    item: 5,
-                },
+                write: Write::Push { qid: ftqueue::QueueId(1), item: 5 },
             }),
         };
         cluster.set(raft_core::NodeId(1), |node| node.log = vec![push(1), push(2), push(1)]);

@@ -14,17 +14,10 @@ fn cluster(voters: &[u8], next: &[u8], is_joint: bool) -> Cluster {
     let member = |id| Member {
         id: NodeId(id),
         is_voter: voters.contains(&id),
-        goal: if next.contains(&id) {
-            Standing::Voter
-        } else {
-            Standing::Outside
-        },
+        goal: if next.contains(&id) { Standing::Voter } else { Standing::Outside },
         address: Vec::new(),
     };
-    let members = (1..=9)
-        .filter(|id| voters.contains(id) || next.contains(id))
-        .map(member)
-        .collect();
+    let members = (1..=9).filter(|id| voters.contains(id) || next.contains(id)).map(member).collect();
     let configuration = Configuration { members, is_joint };
     let mut cluster = example(&[(Role::Follower, 1); 5]);
     for id in (1..=5).map(NodeId) {
@@ -60,10 +53,7 @@ fn a_joint_configuration_needs_both_majorities() {
 #[test]
 fn the_top_line_counts_both_kinds_of_voters() {
     let joint = cluster(&[1, 2, 3], &[1, 2, 3, 4, 5], true);
-    assert_eq!(
-        availability(&joint).text,
-        "available: 3 of 3 old and 5 of 5 new run, 2 and 3 needed"
-    );
+    assert_eq!(availability(&joint).text, "available: 3 of 3 old and 5 of 5 new run, 2 and 3 needed");
 }
 
 #[test]
@@ -72,10 +62,7 @@ fn a_learner_does_not_count_and_its_plan_can_be_withdrawn() {
     assert_eq!(plan.node(NodeId(4)).unwrap().label(), "Node 4, learner, term 1");
     assert_eq!(availability(&plan).text, "available: 3 of 3 run, 2 needed");
     crash(&mut plan, &[4]);
-    assert_eq!(
-        progress(&plan, None).unwrap(),
-        "The change waits for Node 4, which has crashed"
-    );
+    assert_eq!(progress(&plan, None).unwrap(), "The change waits for Node 4, which has crashed");
     assert_eq!(withdrawal(&plan), Some(Change::of(NodeId(4), Standing::Outside)));
 }
 
@@ -95,9 +82,7 @@ fn a_removed_node_has_not_crashed_and_is_out_only_after_the_commit() {
     assert_eq!(three.node(NodeId(2)).unwrap().label(), "Node 2, removed, term 1");
     assert_eq!(free_number(&three, &|id| id == NodeId(2)), Ok(NodeId(4)));
     assert!(is_safely_out(&three, three.node(NodeId(2)).unwrap()));
-    three.set(NodeId(1), |node| {
-        node.status.as_mut().unwrap().configuration_index = LogIndex(1)
-    });
+    three.set(NodeId(1), |node| node.status.as_mut().unwrap().configuration_index = LogIndex(1));
     assert!(!is_safely_out(&three, three.node(NodeId(2)).unwrap()));
 }
 
@@ -106,10 +91,7 @@ fn a_node_that_rejoins_does_not_count() {
     let mut three = cluster(&[1, 2, 3], &[1, 2, 3], false);
     crash(&mut three, &[3]);
     three.set(NodeId(2), |node| node.status.as_mut().unwrap().is_rejoining = true);
-    assert_eq!(
-        availability(&three).text,
-        "unavailable: 1 of 3 run with their data, 2 needed"
-    );
+    assert_eq!(availability(&three).text, "unavailable: 1 of 3 run with their data, 2 needed");
 }
 
 #[test]
@@ -118,11 +100,5 @@ fn members_that_the_page_does_not_observe_are_not_called_down() {
     assert_eq!(availability(&wide).text, "2 of 5 run, 3 not shown, 3 needed");
     crash(&mut wide, &[1]);
     wide.set(NodeId(2), |node| node.status.as_mut().unwrap().leader = Some(NodeId(8)));
-    assert!(
-        why(&wide, Instant(0), None)
-            .unwrap()
-            .title
-            .to_string()
-            .starts_with("Node 8 leads")
-    );
+    assert!(why(&wide, Instant(0), None).unwrap().title.to_string().starts_with("Node 8 leads"));
 }

@@ -22,35 +22,19 @@ fn ms(ms: u64) -> Instant {
 }
 
 fn name(number: u64) -> MessageId {
-    MessageId {
-        from: ONE,
-        boot: 1,
-        number,
-    }
+    MessageId { from: ONE, boot: 1, number }
 }
 
 fn sent(number: u64, summary: MessageSummary, fate: Fate) -> NodeEvent {
-    NodeEvent::Sent {
-        message: name(number),
-        to: TWO,
-        summary,
-        fate,
-    }
+    NodeEvent::Sent { message: name(number), to: TWO, summary, fate }
 }
 
 fn arrives(at: Instant) -> Fate {
-    Fate::Arrives {
-        at_us: at.0,
-        again_at_us: None,
-    }
+    Fate::Arrives { at_us: at.0, again_at_us: None }
 }
 
 fn vote() -> MessageSummary {
-    MessageSummary::RequestVote {
-        term: Term(1),
-        last_log_index: LogIndex(0),
-        last_log_term: Term(0),
-    }
+    MessageSummary::RequestVote { term: Term(1), last_log_index: LogIndex(0), last_log_term: Term(0) }
 }
 
 /// While time stands still, only the nodes know at once what happened to a message: the recorder first has to order the
@@ -58,12 +42,7 @@ fn vote() -> MessageSummary {
 #[test]
 fn while_time_stands_the_list_of_messages_says_what_nodes_said() {
     let arriving = |number: u64| {
-        let message = Arriving {
-            message: name(number),
-            sent: ms(10),
-            arrives: ms(30),
-            summary: vote(),
-        };
+        let message = Arriving { message: name(number), sent: ms(10), arrives: ms(30), summary: vote() };
         (TWO, message)
     };
     let mut flights = Flights::default();
@@ -71,27 +50,16 @@ fn while_time_stands_the_list_of_messages_says_what_nodes_said() {
         record(&mut flights, ms(10), vec![sent(number, vote(), arrives(ms(30)))]);
     }
     let mut panel = Panel {
-        on_the_way: Some(OnTheWay {
-            messages: vec![arriving(1), arriving(2), arriving(3)],
-            ..OnTheWay::default()
-        }),
+        on_the_way: Some(OnTheWay { messages: vec![arriving(1), arriving(2), arriving(3)], ..OnTheWay::default() }),
         ..Panel::default()
     };
     let listed = |panel: &Panel| -> Vec<(u64, Instant)> {
         let all = panel.on_the_way.iter().flat_map(|all| &all.messages);
-        all.map(|(_, arriving)| (arriving.message.number, arriving.arrives))
-            .collect()
+        all.map(|(_, arriving)| (arriving.message.number, arriving.arrives)).collect()
     };
     assert!(!panel.follow(&flights, ms(15)), "nothing has happened");
-    let altered = |number, action| NodeEvent::Altered {
-        message: name(number),
-        action,
-    };
-    let dropped = NodeEvent::Dropped {
-        message: Some(name(2)),
-        from: ONE,
-        why: DropReason::ByHand,
-    };
+    let altered = |number, action| NodeEvent::Altered { message: name(number), action };
+    let dropped = NodeEvent::Dropped { message: Some(name(2)), from: ONE, why: DropReason::ByHand };
     let news = vec![
         altered(1, MessageAction::Hold),
         dropped,

@@ -46,10 +46,7 @@ mod tests {
         let shares = Shares::of([(0.0, 1), (1.3, 1), (1.5, 1), (100.0, 4), (1e9, 1)]);
         let filled: Vec<_> = shares.steps().filter(|(_, share)| *share > 0.0).collect();
         assert_eq!(filled.iter().map(|(_, share)| *share).sum::<f64>(), 1.0);
-        assert_eq!(
-            filled.iter().map(|(_, share)| *share).collect::<Vec<_>>(),
-            [0.25, 0.125, 0.5, 0.125]
-        );
+        assert_eq!(filled.iter().map(|(_, share)| *share).collect::<Vec<_>>(), [0.25, 0.125, 0.5, 0.125]);
         assert!(filled[2].0.contains(&100.0), "{filled:?}");
         assert!((filled[3].0.end - SHOWN_MS.end).abs() < 1e-6, "{filled:?}");
         assert_eq!(shares.most(), 0.5);

@@ -22,13 +22,7 @@ pub enum NoQueues {
 /// Returns why a node has no queues.
 pub fn no_queues(cluster: &Cluster, node: Option<&Node>) -> NoQueues {
     let creates = |entry: &Entry<Command>| {
-        matches!(
-            entry.payload,
-            Payload::Command(Command::Write {
-                write: Write::CreateQueue { .. },
-                ..
-            })
-        )
+        matches!(entry.payload, Payload::Command(Command::Write { write: Write::CreateQueue { .. }, .. }))
     };
     let has_queue = |node: &Node| node.queues.count > 0 || node.log.iter().any(creates);
     if node.is_some_and(has_queue) {

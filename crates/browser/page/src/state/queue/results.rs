@@ -35,11 +35,7 @@ impl ResultLine {
 
 /// Sorts lines by their response time, slowest first. Operations in progress come before all others.
 pub fn sort_by_duration(lines: &mut [Arc<ResultLine>]) {
-    let took_ms = |line: &ResultLine| {
-        line.outcome
-            .as_ref()
-            .map_or(f64::INFINITY, |outcome| outcome.virtual_ms)
-    };
+    let took_ms = |line: &ResultLine| line.outcome.as_ref().map_or(f64::INFINITY, |outcome| outcome.virtual_ms);
     lines.sort_by(|one, other| took_ms(other).total_cmp(&took_ms(one)));
 }
 
@@ -58,9 +54,7 @@ impl LatestNews {
     pub fn put_last(&mut self, lines: &mut [Arc<ResultLine>]) {
         let has_finished =
             |line: &ResultLine| line.outcome.is_some() && self.waiting.binary_search(&line.number).is_ok();
-        let changed = lines
-            .iter()
-            .rfind(|line| Some(line.number) > self.newest || has_finished(line));
+        let changed = lines.iter().rfind(|line| Some(line.number) > self.newest || has_finished(line));
         self.latest = changed.map(|line| line.number).or(self.latest);
         self.newest = lines.last().map(|line| line.number);
         let waiting = lines.iter().filter(|line| line.outcome.is_none());
@@ -129,11 +123,7 @@ impl Results {
     pub fn start(&mut self, line: &str) -> u64 {
         let number = self.next;
         self.next += 1;
-        self.lines.push_back(Arc::new(ResultLine {
-            number,
-            line: shortened(line, LETTERS_MAX),
-            outcome: None,
-        }));
+        self.lines.push_back(Arc::new(ResultLine { number, line: shortened(line, LETTERS_MAX), outcome: None }));
         if self.lines.len() > LINES_MAX {
             self.remove_one();
         }
@@ -153,11 +143,7 @@ impl Results {
         if let Ok(position) = self.lines.binary_search_by_key(&number, |line| line.number) {
             self.successes += usize::from(outcome.ok);
             let line = self.lines[position].line.clone();
-            self.lines[position] = Arc::new(ResultLine {
-                number,
-                line,
-                outcome: Some(outcome),
-            });
+            self.lines[position] = Arc::new(ResultLine { number, line, outcome: Some(outcome) });
         } else if !outcome.ok {
             self.errors_removed += 1;
         }

@@ -72,12 +72,8 @@ pub fn availability(cluster: &Cluster) -> Availability {
         Some(leader) if !would_follow(cluster, leader).is_enough() => Condition::LeaderLacksMajority(leader.id),
         Some(leader) => Condition::Led(leader.id),
     };
-    let claim = AvailabilityClaim {
-        condition,
-        working,
-        foresees: can_foresee(cluster),
-        is_edited: !cluster.edits.is_empty(),
-    };
+    let claim =
+        AvailabilityClaim { condition, working, foresees: can_foresee(cluster), is_edited: !cluster.edits.is_empty() };
     Availability {
         is_available: match condition {
             Condition::PartlyShown(hidden) => lacking.count + hidden >= lacking.needed,
@@ -92,11 +88,7 @@ pub fn availability(cluster: &Cluster) -> Availability {
 impl Display for AvailabilityClaim {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let Majorities { voters, new_voters } = self.working;
-        let Tally {
-            count: runs,
-            needed,
-            all,
-        } = self.working.weakest();
+        let Tally { count: runs, needed, all } = self.working.weakest();
         let working = match new_voters {
             None => format!("{runs} of {all} run, {needed} needed"),
             Some(new) => format!(
@@ -117,10 +109,9 @@ impl Display for AvailabilityClaim {
                 write!(f, "unavailable: {runs} of {all} run with their data, {needed} needed")
             }
             (Condition::TooFew | Condition::TooFewWithData, _) => write!(f, "unavailable: {working}; pushes wait"),
-            (Condition::Split, None) => write!(
-                f,
-                "unavailable: {runs} of {all} run, no {needed} reach each other; pushes wait"
-            ),
+            (Condition::Split, None) => {
+                write!(f, "unavailable: {runs} of {all} run, no {needed} reach each other; pushes wait")
+            }
             (Condition::Split, Some(_)) => f.write_str("unavailable: no node reaches both majorities; pushes wait"),
             (Condition::NoLeader, _) => write!(f, "no leader yet: {working}"),
             (Condition::LeaderStalls(_), _) => write!(f, "the leader stalls: {working}"),
@@ -172,9 +163,7 @@ pub fn deposed_leader(cluster: &Cluster) -> Option<String> {
 pub fn second_leader(cluster: &Cluster) -> Option<SecondLeader> {
     let leader = cluster.leader();
     let beside = leader.map(|leader| leader.id);
-    let old = cluster
-        .nodes()
-        .find(|node| node.role() == Some(Role::Leader) && Some(node.id) != beside)?;
+    let old = cluster.nodes().find(|node| node.role() == Some(Role::Leader) && Some(node.id) != beside)?;
     let outlook = if leader.is_some_and(|leader| leader.term() == old.term()) {
         Outlook::SameTerm
     } else if !cluster.follows_raft() {
@@ -186,12 +175,7 @@ pub fn second_leader(cluster: &Cluster) -> Option<SecondLeader> {
     } else {
         Outlook::NothingNew
     };
-    Some(SecondLeader {
-        node: old.id,
-        term: old.term(),
-        beside,
-        outlook,
-    })
+    Some(SecondLeader { node: old.id, term: old.term(), beside, outlook })
 }
 
 impl Display for SecondLeader {
@@ -262,10 +246,7 @@ mod tests {
         for (one, other) in [(1, 3), (1, 4), (5, 1), (2, 3), (4, 2), (2, 5), (3, 5), (5, 4)] {
             cut(&mut cluster, one, other);
         }
-        assert_eq!(
-            said(&cluster),
-            "unavailable: 5 of 5 run, no 3 reach each other; pushes wait"
-        );
+        assert_eq!(said(&cluster), "unavailable: 5 of 5 run, no 3 reach each other; pushes wait");
     }
 
     /// A node whose disk was wiped votes again, and then two leaders have the same term.
@@ -283,10 +264,7 @@ mod tests {
                 });
             }
             assert_eq!(cluster.leader().map(|node| node.id), Some(NodeId(leader)));
-            assert_eq!(
-                deposed_leader(&cluster),
-                Some(format!("Node {leader} and Node {other} both lead term 2"))
-            );
+            assert_eq!(deposed_leader(&cluster), Some(format!("Node {leader} and Node {other} both lead term 2")));
         }
     }
 

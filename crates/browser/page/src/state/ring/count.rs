@@ -81,16 +81,8 @@ pub fn count(cluster: &Cluster, node: &Node, told: Option<&Claim>, lanes: Option
     let counted = match what {
         Counted::PreVotes | Counted::Votes => status.votes.clone(),
         Counted::Confirmations(index) => {
-            let own = if cluster.rules.wait_for_fsync {
-                status.durable_index
-            } else {
-                status.last_index
-            };
-            let ends = status
-                .progress
-                .iter()
-                .map(|it| (it.id, it.match_index))
-                .chain([(node.id, own)]);
+            let own = if cluster.rules.wait_for_fsync { status.durable_index } else { status.last_index };
+            let ends = status.progress.iter().map(|it| (it.id, it.match_index)).chain([(node.id, own)]);
             ends.filter(|(_, end)| *end >= index).map(|(id, _)| id).collect()
         }
     };
@@ -100,9 +92,7 @@ pub fn count(cluster: &Cluster, node: &Node, told: Option<&Claim>, lanes: Option
             if id == node.id {
                 Instant(0)
             } else {
-                lanes
-                    .and_then(|lanes| arrival(lanes, node, what, id))
-                    .unwrap_or(Instant::NEVER)
+                lanes.and_then(|lanes| arrival(lanes, node, what, id)).unwrap_or(Instant::NEVER)
             },
             id,
         );
@@ -112,11 +102,7 @@ pub fn count(cluster: &Cluster, node: &Node, told: Option<&Claim>, lanes: Option
     if let Some(
         Claim::Committed { leader, copies, .. }
         | Claim::Commits { leader, copies, .. }
-        | Claim::Wins {
-            leader,
-            votes: Some((copies, _)),
-            ..
-        },
+        | Claim::Wins { leader, votes: Some((copies, _)), .. },
     ) = told
         && *leader == node.id
         && is_decided
@@ -129,25 +115,14 @@ pub fn count(cluster: &Cluster, node: &Node, told: Option<&Claim>, lanes: Option
         Counted::PreVotes | Counted::Votes => &node.vote_threshold,
         Counted::Confirmations(_) => &node.threshold,
     };
-    let (members, sizes) = (
-        &status.configuration,
-        threshold.count(&status.configuration, &|_| false),
-    );
+    let (members, sizes) = (&status.configuration, threshold.count(&status.configuration, &|_| false));
     let row = |voters: Vec<NodeId>, needed| Slots {
-        filled: arrivals
-            .iter()
-            .map(|(_, id)| *id)
-            .filter(|id| voters.contains(id))
-            .collect(),
+        filled: arrivals.iter().map(|(_, id)| *id).filter(|id| voters.contains(id)).collect(),
         needed,
         all: voters.len(),
     };
     let mut rows = vec![row(members.voters().collect(), sizes.voters.needed)];
-    rows.extend(
-        sizes
-            .new_voters
-            .map(|new| row(members.next_voters().collect(), new.needed)),
-    );
+    rows.extend(sizes.new_voters.map(|new| row(members.next_voters().collect(), new.needed)));
     Some(Count {
         what,
         term: status.term,
@@ -167,11 +142,7 @@ fn awaited(leader: &Node, status: &Status) -> Option<LogIndex> {
     };
     let is_confirmed = |index: LogIndex| {
         let has = |id| id == leader.id || status.progress.iter().any(|it| it.id == id && it.match_index >= index);
-        leader
-            .threshold
-            .count(&status.configuration, &has)
-            .weakest()
-            .is_enough()
+        leader.threshold.count(&status.configuration, &has).weakest().is_enough()
     };
     let old = open()
         .take_while(|(index, entry)| entry.term < status.term && is_confirmed(*index))
@@ -182,9 +153,8 @@ fn awaited(leader: &Node, status: &Status) -> Option<LogIndex> {
 
 /// Returns when the answer of a voter reached the node.
 fn arrival(lanes: &Lanes, node: &Node, what: Counted, voter: NodeId) -> Option<Instant> {
-    let mut answers = lanes
-        .messages()
-        .filter(|it| (it.id.from, it.to) == (voter, node.id) && it.arrives && it.term() == node.term());
+    let mut answers =
+        lanes.messages().filter(|it| (it.id.from, it.to) == (voter, node.id) && it.arrives && it.term() == node.term());
     let answer = answers.find(|it| match (what, it.summary) {
         (Counted::PreVotes, MessageSummary::PreVoteAnswer { granted, .. })
         | (Counted::Votes, MessageSummary::Vote { granted, .. }) => granted,
@@ -197,10 +167,7 @@ fn arrival(lanes: &Lanes, node: &Node, what: Counted, voter: NodeId) -> Option<I
 impl Count {
     /// Returns its words: what it has, such as `votes: 2`, and what follows from that, such as `needs 3`.
     pub fn words(&self, node: &Node) -> (String, String) {
-        let weakest = self
-            .rows
-            .iter()
-            .min_by_key(|row| row.filled.len() as isize - row.needed as isize);
+        let weakest = self.rows.iter().min_by_key(|row| row.filled.len() as isize - row.needed as isize);
         let (count, needed) = weakest.map_or((0, 0), |row| (row.filled.len(), row.needed));
         let has = match self.what {
             Counted::PreVotes => format!("pre-votes: {count}"),

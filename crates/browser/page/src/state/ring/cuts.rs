@@ -93,11 +93,7 @@ pub fn walls(cluster: &Cluster) -> Vec<Group> {
 /// Returns the cuts that none of these walls shows.
 pub fn marks(cluster: &Cluster, walls: &[Group]) -> Vec<CutMark> {
     let linked = || cluster.nodes().filter(|node| !node.is_removed()).map(|node| node.id);
-    let pairs = linked().flat_map(|one| {
-        linked()
-            .filter(move |other| *other > one)
-            .map(move |other| (one, other))
-    });
+    let pairs = linked().flat_map(|one| linked().filter(move |other| *other > one).map(move |other| (one, other)));
     let mark = |(one, other)| match (cluster.is_cut(one, other), cluster.is_cut(other, one)) {
         _ if walls.iter().any(|wall| wall.separates(one, other)) => None,
         (true, true) => Some(CutMark::Both(one, other)),
@@ -118,11 +114,7 @@ fn groups(cluster: &Cluster, side: &[NodeId]) -> Vec<Group> {
     let group = |position: usize| {
         let last = (position..).take_while(|next| has(*next)).last().unwrap_or(position);
         let (first, last) = (usize::from(at(position).0), usize::from(at(last).0));
-        Group {
-            first,
-            length: (last + count - first) % count + 1,
-            count,
-        }
+        Group { first, length: (last + count - first) % count + 1, count }
     };
     firsts.map(group).collect()
 }

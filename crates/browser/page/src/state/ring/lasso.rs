@@ -19,16 +19,8 @@ mod tests {
     use super::*;
 
     /// A shape with a bay that opens to the right between two arms.
-    const BAY: [Point; 8] = [
-        (0.0, 0.0),
-        (9.0, 0.0),
-        (9.0, 3.0),
-        (3.0, 3.0),
-        (3.0, 6.0),
-        (9.0, 6.0),
-        (9.0, 9.0),
-        (0.0, 9.0),
-    ];
+    const BAY: [Point; 8] =
+        [(0.0, 0.0), (9.0, 0.0), (9.0, 3.0), (3.0, 3.0), (3.0, 6.0), (9.0, 6.0), (9.0, 9.0), (0.0, 9.0)];
 
     #[test]
     fn a_line_is_around_what_it_encloses_and_not_around_its_bay() {

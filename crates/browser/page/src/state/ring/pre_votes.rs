@@ -44,10 +44,6 @@ mod tests {
         assert!(passes(&cluster));
         cluster.set(NodeId(1), |node| node.cut = vec![NodeId(2), NodeId(3)]);
         assert!(!passes(&cluster));
-        assert!(!passes(&example(&[
-            (Role::PreCandidate, 1),
-            (Role::Leader, 1),
-            (Role::Follower, 1)
-        ])));
+        assert!(!passes(&example(&[(Role::PreCandidate, 1), (Role::Leader, 1), (Role::Follower, 1)])));
     }
 }

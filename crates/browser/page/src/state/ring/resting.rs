@@ -40,12 +40,7 @@ pub fn last_beat(cluster: &Cluster, now: Instant) -> Option<Beat> {
             && flight.ends <= now
             && (flight.id.from, flight.term()) == (leader.id, leader.term())
     };
-    let all = Vec::from_iter(
-        cluster
-            .flights
-            .between(Instant(now.0.saturating_sub(AGE_MAX.0)), now)
-            .filter(is_own),
-    );
+    let all = Vec::from_iter(cluster.flights.between(Instant(now.0.saturating_sub(AGE_MAX.0)), now).filter(is_own));
     // A round that is still on its way would lack some of its messages.
     let size = |sent: Instant| all.iter().filter(|flight| flight.sent == sent).count();
     let last = all.last()?.sent;
@@ -63,10 +58,5 @@ pub fn last_beat(cluster: &Cluster, now: Instant) -> Option<Beat> {
             spent: (waited as f64 / timeout.0.max(1) as f64).min(1.0),
         })
     };
-    Some(Beat {
-        sent,
-        leader: leader.id,
-        term: leader.term(),
-        arrivals: round().filter_map(arrival).collect(),
-    })
+    Some(Beat { sent, leader: leader.id, term: leader.term(), arrivals: round().filter_map(arrival).collect() })
 }

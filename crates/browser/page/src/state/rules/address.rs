@@ -96,9 +96,7 @@ pub fn wish(fields: &[(String, String)]) -> Result<Option<Wish>, Mistake> {
 
 /// Tells what follows a handwritten `&&` from a setting, and from the `name=value` that other sites add to every link.
 fn is_rest_of_edit((name, value): &(String, String)) -> bool {
-    let is_plain_name = name
-        .chars()
-        .all(|sign| sign.is_ascii_alphanumeric() || "_-.".contains(sign));
+    let is_plain_name = name.chars().all(|sign| sign.is_ascii_alphanumeric() || "_-.".contains(sign));
     !is_setting(name) && (!is_plain_name || value.is_empty() || value.starts_with('='))
 }
 
@@ -113,26 +111,14 @@ mod tests {
         let decoded = |text: &str| text.replace('+', " ").replace("%2B", "+").replace("%26", "&");
         let fields = query.split('&').filter(|field| !field.is_empty());
         let pairs = fields.map(|field| field.split_once('=').unwrap_or((field, "")));
-        wish(&Vec::from_iter(
-            pairs.map(|(name, value)| (decoded(name), decoded(value))),
-        ))
+        wish(&Vec::from_iter(pairs.map(|(name, value)| (decoded(name), decoded(value)))))
     }
 
     #[test]
     fn a_handwritten_line_is_read_as_it_was_meant_or_refused() {
-        let conditions = [
-            "a && b",
-            "a&&b",
-            "a&&b==c",
-            "a&&b>=c",
-            "a&&!b",
-            "a&&(b||a)",
-            "a&&b;votes_needed=1",
-        ];
+        let conditions = ["a && b", "a&&b", "a&&b==c", "a&&b>=c", "a&&!b", "a&&(b||a)", "a&&b;votes_needed=1"];
         let conditions = conditions.map(|form| form.replace('a', "true").replace('b', "false").replace('c', "true"));
-        let own = Line::ALL
-            .iter()
-            .map(|line| format!("{} = {}", line.name(), line.body()));
+        let own = Line::ALL.iter().map(|line| format!("{} = {}", line.name(), line.body()));
         let conditions = conditions.iter().map(|body| format!("is_up_to_date = {body}"));
         for spaced in own.chain(conditions) {
             for text in [spaced.replace(" && ", "&&").replace(" + ", "+"), spaced] {
@@ -152,10 +138,7 @@ mod tests {
     fn each_mistake_is_named() {
         for (query, said) in [
             ("edit=copies_needed = voters / 2 + 2", "write + as %2B"),
-            (
-                "verdict=is_up_to_date = true && false",
-                "cuts it short after “is_up_to_date = true”",
-            ),
+            ("verdict=is_up_to_date = true && false", "cuts it short after “is_up_to_date = true”"),
             ("verdict=persist_votes", "“persist_votes”, but that is neither"),
             ("verdict=", "neither"),
             ("edit=copy_needed = 1", "Did you mean “copies_needed”?"),

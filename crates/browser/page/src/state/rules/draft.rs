@@ -32,11 +32,7 @@ impl From<&Edits> for Draft {
 impl Draft {
     /// Returns all texts as one, for the browser's storage.
     pub fn to_stored(&self) -> String {
-        let named: Vec<_> = self
-            .0
-            .iter()
-            .map(|(line, text)| (line.name().to_owned(), text.clone()))
-            .collect();
+        let named: Vec<_> = self.0.iter().map(|(line, text)| (line.name().to_owned(), text.clone())).collect();
         codec::encode(&named).into_iter().map(char::from).collect()
     }
 

@@ -61,12 +61,7 @@ mod tests {
         assert_eq!((&*second.function, second.lines.len()), ("e", 1));
         assert_eq!((&*excerpt.file, &*excerpt.function), ("b.rs", "g"));
         let lines = excerpt.lines.iter().map(|it| (it.number, &*it.text, it.is_marked));
-        let expected = [
-            (7, "fn g() {", false),
-            (8, "    // §5", true),
-            (9, "", false),
-            (10, "}", false),
-        ];
+        let expected = [(7, "fn g() {", false), (8, "    // §5", true), (9, "", false), (10, "}", false)];
         assert_eq!(lines.collect::<Vec<_>>(), expected);
     }
 

@@ -33,20 +33,12 @@ pub fn help(line: Line) -> Help {
                 ("a tenth as long", "drawn / 10"),
             ],
         ),
-        Line::StepsDown => (
-            TERMS,
-            &[
-                ("never step down", "false"),
-                ("also for the same term", "their_term >= our_term"),
-            ],
-        ),
-        Line::ForgetsVote => (
-            TERMS,
-            &[
-                ("never forget it", "false"),
-                ("also for the same term", "their_term >= our_term"),
-            ],
-        ),
+        Line::StepsDown => {
+            (TERMS, &[("never step down", "false"), ("also for the same term", "their_term >= our_term")])
+        }
+        Line::ForgetsVote => {
+            (TERMS, &[("never forget it", "false"), ("also for the same term", "their_term >= our_term")])
+        }
         Line::IsVoteFree => (
             "has_voted is about the present term. voted_for_them is true if that vote went to this candidate.",
             &[("vote for everybody", "true"), ("never repeat a vote", "!has_voted")],
@@ -56,10 +48,7 @@ pub fn help(line: Line) -> Help {
             &[
                 ("ignore the lengths", "their_term >= our_term"),
                 ("compare only lengths", "their_index >= our_index"),
-                (
-                    "demand a better log",
-                    "their_term > our_term || their_term == our_term && their_index > our_index",
-                ),
+                ("demand a better log", "their_term > our_term || their_term == our_term && their_index > our_index"),
                 ("always say yes", "true"),
             ],
         ),
@@ -68,19 +57,13 @@ pub fn help(line: Line) -> Help {
             &[("also after a refusal", "true"), ("never restart it", "false")],
         ),
         Line::CountsVote => (REPLY_TERMS, &[("count old votes too", "true")]),
-        Line::VotesNeeded => (
-            VOTERS,
-            &[("half is enough", "voters / 2"), ("all must agree", "voters")],
-        ),
+        Line::VotesNeeded => (VOTERS, &[("half is enough", "voters / 2"), ("all must agree", "voters")]),
         Line::ObeysLeader => (TERMS, &[("obey old leaders too", "true")]),
         Line::ContinuesLog => (
             "has_previous is true if the log reaches the entry before the new ones. entries is the number of new ones.",
             &[
                 ("ignore the terms", "has_previous"),
-                (
-                    "do not check heartbeats",
-                    "entries == 0 || has_previous && their_term == our_term",
-                ),
+                ("do not check heartbeats", "entries == 0 || has_previous && their_term == our_term"),
             ],
         ),
         Line::DropsTail => (
@@ -89,10 +72,7 @@ pub fn help(line: Line) -> Help {
         ),
         Line::FollowerCommit => (
             "last_new_index is where the message ends, and our_index where this node's log ends.",
-            &[
-                ("as far as the leader", "leader_commit"),
-                ("all that has arrived", "last_new_index"),
-            ],
+            &[("as far as the leader", "leader_commit"), ("all that has arrived", "last_new_index")],
         ),
         Line::MayReply => (
             "is_flushed is true if all that the reply promises is on the disk.",
@@ -102,36 +82,24 @@ pub fn help(line: Line) -> Help {
             "has_last_entry is true if the log has the snapshot's last entry, with the same term.",
             &[("always drop it", "false"), ("always keep it", "true")],
         ),
-        Line::EntriesToSend => (
-            "lacking is the number of entries that were not sent to this follower yet.",
-            &[("one at a time", "1")],
-        ),
+        Line::EntriesToSend => {
+            ("lacking is the number of entries that were not sent to this follower yet.", &[("one at a time", "1")])
+        }
         Line::CountsReply => (REPLY_TERMS, &[("count old replies too", "true")]),
         Line::MatchIndex => (
             "known is the old value, confirmed the index in the reply, and our_index the end of the leader's log.",
-            &[
-                ("assume the whole log", "our_index"),
-                ("believe the latest reply", "confirmed"),
-            ],
+            &[("assume the whole log", "our_index"), ("believe the latest reply", "confirmed")],
         ),
         Line::RetryIndex => (
             "refused is the index at which the logs differ. hint is where the follower wants the next try to begin.",
             &[("go back one entry", "refused"), ("begin at the first entry", "1")],
         ),
-        Line::CopiesNeeded => (
-            VOTERS,
-            &[
-                ("one is enough", "1"),
-                ("half is enough", "voters / 2"),
-                ("all must have it", "voters"),
-            ],
-        ),
+        Line::CopiesNeeded => {
+            (VOTERS, &[("one is enough", "1"), ("half is enough", "voters / 2"), ("all must have it", "voters")])
+        }
         Line::MayCommit => (
             "entry_term is the term of the newest entry with enough copies, and our_term that of the leader.",
-            &[
-                ("count in any term", "true"),
-                ("look at the oldest entry", "oldest_term == our_term"),
-            ],
+            &[("count in any term", "true"), ("look at the oldest entry", "oldest_term == our_term")],
         ),
         _ => ("", &[]),
     };

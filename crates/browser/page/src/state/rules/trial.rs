@@ -7,11 +7,8 @@ use super::exhaustive::grouped;
 use crate::state::panel::Panel;
 
 /// The predictions that a person can make, with their names.
-pub const PREDICTIONS: [(VerdictKind, &str); 3] = [
-    (VerdictKind::Unsafe, "Unsafe"),
-    (VerdictKind::Stuck, "Stuck"),
-    (VerdictKind::NothingFound, "Harmless"),
-];
+pub const PREDICTIONS: [(VerdictKind, &str); 3] =
+    [(VerdictKind::Unsafe, "Unsafe"), (VerdictKind::Stuck, "Stuck"), (VerdictKind::NothingFound, "Harmless")];
 
 /// A change, and what the page has found out about it.
 #[derive(Clone, Debug, PartialEq)]
@@ -98,11 +95,9 @@ impl Trial {
             (Search::Stopped, false) => "The search was stopped.".to_owned(),
             (Search::Stopped, true) => "The search for harm was stopped.".to_owned(),
             (Search::Failed(why), _) => why.clone(),
-            (Search::Ended, _) => format!(
-                "This took {}.{} s, in simulated clusters.",
-                self.took_ms / 1_000,
-                self.took_ms / 100 % 10
-            ),
+            (Search::Ended, _) => {
+                format!("This took {}.{} s, in simulated clusters.", self.took_ms / 1_000, self.took_ms / 100 % 10)
+            }
         }
     }
 

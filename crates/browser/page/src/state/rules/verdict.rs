@@ -93,9 +93,7 @@ pub fn pills(verdict: &Verdict) -> Vec<VerdictBadge> {
     // Nothing that is checked later can take a red badge back.
     let mut pills = match VerdictClaim::of(verdict) {
         VerdictClaim::Harm(at, harm) => {
-            let why = first.map_or(format!("at {at}"), |first| {
-                format!("at {at} · {}", failed(first.guarantee))
-            });
+            let why = first.map_or(format!("at {at}"), |first| format!("at {at} · {}", failed(first.guarantee)));
             let title = first.map_or(harm.headline().to_owned(), ToString::to_string);
             return broken(at, "✗ harm", harm.headline().to_owned(), why, Some(title));
         }
@@ -143,10 +141,7 @@ fn holds(verdict: &Verdict) -> VerdictBadge {
 /// Returns a badge with the first part of the reason. The tooltip has the whole reason.
 fn not_judged(what: &str, why: &str) -> VerdictBadge {
     let short = why.split([':', ';']).next().unwrap_or(why);
-    VerdictBadge::Open {
-        text: format!("{what}: {short}"),
-        title: why.to_owned(),
-    }
+    VerdictBadge::Open { text: format!("{what}: {short}"), title: why.to_owned() }
 }
 
 /// Returns the number of calls, with a comma between thousands.
@@ -183,12 +178,7 @@ mod tests {
     }
 
     fn green() -> Verdict {
-        Verdict {
-            judged: 31_177,
-            upto: Instant(98_440_000),
-            committed: 40_000,
-            ..Verdict::default()
-        }
+        Verdict { judged: 31_177, upto: Instant(98_440_000), committed: 40_000, ..Verdict::default() }
     }
 
     #[test]
@@ -230,16 +220,10 @@ mod tests {
         assert_eq!(texts(&red), ["Linearizable violated — at 0.007000 s"]);
         let (term, first, second) = (Term(2), NodeId(1), NodeId(3));
         let twice = Verdict {
-            findings: vec![(
-                Instant(9_000),
-                page_protocol::Finding::Harm(Harm::TwoLeaders { term, first, second }),
-            )],
+            findings: vec![(Instant(9_000), page_protocol::Finding::Harm(Harm::TwoLeaders { term, first, second }))],
             ..red.clone()
         };
-        assert_eq!(
-            texts(&twice),
-            ["One term has two leaders — at 0.009000 s · Linearizable violated"]
-        );
+        assert_eq!(texts(&twice), ["One term has two leaders — at 0.009000 s · Linearizable violated"]);
         let lost = Verdict {
             lost_write: Some("push 1 99 is gone".to_owned()),
             cause: Some("a disk was wiped".to_owned()),
@@ -252,11 +236,7 @@ mod tests {
     #[test]
     fn what_is_not_judged_is_neither_green_nor_red_and_says_why() {
         let why = "Node 4 has forgotten what it had promised: it keeps its log in memory";
-        let open = Verdict {
-            unjudged: Some(why.to_owned()),
-            behind_seconds: Some(3),
-            ..green()
-        };
+        let open = Verdict { unjudged: Some(why.to_owned()), behind_seconds: Some(3), ..green() };
         let expected = format!("not judged: Node 4 has forgotten what it had promised — {why}");
         assert_eq!(texts(&open)[0], expected);
         assert!(texts(&open)[1].starts_with("checked up to 3 s ago"));

@@ -17,10 +17,7 @@ pub struct Extensions {
 
 impl Default for Extensions {
     fn default() -> Extensions {
-        Extensions {
-            features: Features::default(),
-            priorities: [PRIORITY_DEFAULT; WORKERS_MAX],
-        }
+        Extensions { features: Features::default(), priorities: [PRIORITY_DEFAULT; WORKERS_MAX] }
     }
 }
 
@@ -47,9 +44,7 @@ impl Extensions {
             let form = || format!("it must be like 1:90,3:0, with priorities from 0 to {PRIORITY_MAX}");
             return Some(self.set_priorities(text).ok_or_else(form));
         }
-        let feature = Feature::ALL
-            .iter()
-            .find(|feature| name == name_of(feature) || name == feature.name())?;
+        let feature = Feature::ALL.iter().find(|feature| name == name_of(feature) || name == feature.name())?;
         let is_on = matches!(text, "on" | "1");
         if !is_on && !matches!(text, "off" | "0") {
             return Some(Err("it must be on or off".to_owned()));
@@ -63,10 +58,7 @@ impl Extensions {
         for pair in text.split(',').filter(|pair| !pair.is_empty()) {
             let (id, priority) = pair.split_once(':')?;
             let id = id.parse().ok().filter(|id| *id > 0)?;
-            read.set_priority(
-                NodeId(id),
-                priority.parse().ok().filter(|priority| *priority <= PRIORITY_MAX)?,
-            );
+            read.set_priority(NodeId(id), priority.parse().ok().filter(|priority| *priority <= PRIORITY_MAX)?);
         }
         self.priorities = read.priorities;
         Some(())

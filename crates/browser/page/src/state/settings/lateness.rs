@@ -41,10 +41,7 @@ impl fmt::Display for TooBusy {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (min, max) = self.election_ms;
         let late_ms = self.late_ms as u64;
-        write!(
-            f,
-            "This computer is too busy for timers of {min}–{max} ms: they run up to {late_ms} ms late."
-        )
+        write!(f, "This computer is too busy for timers of {min}–{max} ms: they run up to {late_ms} ms late.")
     }
 }
 
@@ -104,16 +101,9 @@ mod tests {
     fn timers_that_run_late_again_and_again_are_told_of_until_it_is_over() {
         let settings = Settings::default();
         let (mut lateness, said) = after(&BUSY, &settings);
-        let busy = TooBusy {
-            election_ms: (150, 300),
-            late_ms: 95.0,
-            speed: 0.5,
-        };
+        let busy = TooBusy { election_ms: (150, 300), late_ms: 95.0, speed: 0.5 };
         assert_eq!(said, Some(busy));
-        assert!(
-            lateness.too_busy(18_000.0, &settings).is_some(),
-            "the warning stays for a while"
-        );
+        assert!(lateness.too_busy(18_000.0, &settings).is_some(), "the warning stays for a while");
         assert_eq!(lateness.too_busy(19_001.0, &settings), None);
         lateness.add(20_000.0, 95.0, &settings);
         assert_eq!(lateness.too_busy(20_000.0, &settings), None, "the count starts again");
@@ -130,23 +120,15 @@ mod tests {
         assert_eq!(after(&together, &settings).1, None);
         let harmless: Vec<(f64, f64)> = (0..100).map(|position| (f64::from(position) * 600.0, 50.0)).collect();
         assert_eq!(after(&harmless, &settings).1, None);
-        let rare: Vec<(f64, f64)> = (0..100)
-            .map(|position| (f64::from(position) * 4_000.0, 500.0))
-            .collect();
+        let rare: Vec<(f64, f64)> = (0..100).map(|position| (f64::from(position) * 4_000.0, 500.0)).collect();
         assert_eq!(after(&rare, &settings).1, None);
     }
 
     #[test]
     fn slow_time_and_long_timers_are_what_helps() {
-        let slow = Settings {
-            rate: 0.5,
-            ..Settings::default()
-        };
+        let slow = Settings { rate: 0.5, ..Settings::default() };
         assert_eq!(after(&BUSY, &slow).1, None, "so the page offers a slower speed");
-        let long = Settings {
-            election_ms: (1_000, 5_000),
-            ..Settings::default()
-        };
+        let long = Settings { election_ms: (1_000, 5_000), ..Settings::default() };
         assert_eq!(after(&BUSY, &long).1, None);
         // The longer the delays, the slower the offered speed.
         let worse = BUSY.map(|(now, late_ms)| (now, late_ms * 4.0));

@@ -11,9 +11,7 @@ pub fn merged(before: &str, now: &str, stored: &str) -> String {
         let is_unchanged = find(before, field) == Some(field);
         find(stored, field).filter(|_| is_unchanged).unwrap_or(field)
     });
-    let others = stored
-        .split('&')
-        .filter(|field| !field.is_empty() && find(now, field).is_none());
+    let others = stored.split('&').filter(|field| !field.is_empty() && find(now, field).is_none());
     own.chain(others).collect::<Vec<_>>().join("&")
 }
 

@@ -45,11 +45,7 @@ impl Number {
             _ => return self.range,
         };
         let least = 1.0;
-        Range {
-            least,
-            most,
-            ..self.range
-        }
+        Range { least, most, ..self.range }
     }
 }
 
@@ -116,20 +112,11 @@ pub const NUMBERS: [Number; 9] = [
 pub(super) const ELECTION_MAX_MS: u64 = 120_000;
 
 const fn whole(label: &'static str, unit: &'static str, least: f64, most: f64) -> Range {
-    Range {
-        label,
-        unit,
-        least,
-        most,
-        whole: true,
-    }
+    Range { label, unit, least, most, whole: true }
 }
 
 const fn any(label: &'static str, unit: &'static str, least: f64, most: f64) -> Range {
-    Range {
-        whole: false,
-        ..whole(label, unit, least, most)
-    }
+    Range { whole: false, ..whole(label, unit, least, most) }
 }
 
 impl Range {
@@ -144,10 +131,7 @@ impl Range {
             let (least, most) = (decimal(least), decimal(most));
             let kind = if whole { "whole number" } else { "number" };
             let unit = if self.unit.is_empty() { "" } else { " " };
-            format!(
-                "{} must be a {kind} from {least} to {most}{unit}{}",
-                self.label, self.unit
-            )
+            format!("{} must be a {kind} from {least} to {most}{unit}{}", self.label, self.unit)
         })
     }
 

@@ -37,11 +37,7 @@ fn what_may_be_is_taken_without_a_word() {
     };
     assert_eq!(settings, expected);
     assert_eq!(settings.corrected(), (expected, None));
-    assert_eq!(
-        parse_address(&settings.fields()),
-        (settings, Vec::new()),
-        "the stored form"
-    );
+    assert_eq!(parse_address(&settings.fields()), (settings, Vec::new()), "the stored form");
 }
 
 #[test]
@@ -68,9 +64,7 @@ fn what_is_out_of_range_is_named_with_what_holds_and_what_may_be() {
         ("loss=NaN", "0", "a number from 0 to 100 %"),
     ] {
         let (settings, refused) = parse_address(query);
-        let [said] = refused.as_slice() else {
-            panic!("{query}: {refused:?}")
-        };
+        let [said] = refused.as_slice() else { panic!("{query}: {refused:?}") };
         let name = query.split('=').next().unwrap_or_default();
         let known = NUMBERS.iter().find(|known| known.name == name).unwrap();
         let label = known.range.label;
@@ -104,10 +98,7 @@ fn no_setting_is_dropped_without_a_word() {
     for (query, said) in [
         ("nodes=3&nodes=7", "nodes=7: the address already has this setting."),
         ("nodes=3&amp;loss=5", "amp;loss=5: the address has &amp; in place of &."),
-        (
-            "nodes=3&down=1,2",
-            "down=1,2: it must be numbers of nodes, with spaces between them.",
-        ),
+        ("nodes=3&down=1,2", "down=1,2: it must be numbers of nodes, with spaces between them."),
     ] {
         let (settings, refused) = parse_address(query);
         assert_eq!((settings.nodes, refused), (3, vec![said.to_owned()]));
@@ -146,16 +137,8 @@ fn timers_that_are_too_short_for_the_links_get_a_warning() {
 #[test]
 fn the_timers_of_server_processes_stay_as_they_are() {
     for (query, timers, snapshot) in [
-        (
-            "election_min=4&election_max=9&heartbeat=1&snapshot=5000000",
-            (4, 9, 1),
-            5_000_000,
-        ),
-        (
-            "election_min=70000000&election_max=86400000&heartbeat=61000&snapshot=1",
-            (70_000_000, 86_400_000, 61_000),
-            1,
-        ),
+        ("election_min=4&election_max=9&heartbeat=1&snapshot=5000000", (4, 9, 1), 5_000_000),
+        ("election_min=70000000&election_max=86400000&heartbeat=61000&snapshot=1", (70_000_000, 86_400_000, 61_000), 1),
     ] {
         let (_, refused) = parse_address(query);
         assert!(!refused.is_empty(), "a person cannot choose this for Workers");
@@ -164,29 +147,20 @@ fn the_timers_of_server_processes_stay_as_they_are() {
             .filter_map(|field| field.split_once('='))
             .map(|(name, value)| (name.to_owned(), value.to_owned()))
             .collect();
-        let processes = Settings {
-            are_processes: true,
-            ..Settings::default()
-        };
+        let processes = Settings { are_processes: true, ..Settings::default() };
         let (settings, refused) = processes.with(&fields, |text| text.parse().ok());
         assert_eq!(refused, Vec::<String>::new());
         let (settings, changed) = settings.corrected();
         assert_eq!(changed, None);
         let (min, max) = settings.election_ms;
-        assert_eq!(
-            ((min, max, settings.heartbeat_ms), settings.snapshot_entries),
-            (timers, snapshot)
-        );
+        assert_eq!(((min, max, settings.heartbeat_ms), settings.snapshot_entries), (timers, snapshot));
     }
 }
 
 #[test]
 fn names_and_words_that_are_none_are_named() {
     for (query, said) in [
-        (
-            "elction_min=100",
-            "there is no such setting; the settings are nodes, election_min",
-        ),
+        ("elction_min=100", "there is no such setting; the settings are nodes, election_min"),
         ("start=al", "it must be all or none"),
         ("prevote=maybe", "it must be on or off"),
         ("priorities=1:90,2:101", "from 0 to 100"),
@@ -201,10 +175,7 @@ fn names_and_words_that_are_none_are_named() {
         assert_eq!(settings, Settings::default());
     }
     let long = format!("nodes={}", "x".repeat(10_000));
-    assert!(
-        parse_address(&long).1[0].len() < 300,
-        "an address has no room for a novel"
-    );
+    assert!(parse_address(&long).1[0].len() < 300, "an address has no room for a novel");
 }
 
 #[test]
@@ -276,10 +247,7 @@ fn extensions_are_read_from_the_address_and_stored() {
     let (settings, refused) = parse_address("prevote=0&check_quorum=off&change_members=1&priorities=15:0,2:90");
     let options = settings.extensions.options();
     assert!(!options.features.pre_vote && !options.features.check_quorum && options.features.change_members);
-    assert_eq!(
-        [1, 2, 15].map(|id| options.priority(raft_core::NodeId(id))),
-        [50, 90, 0]
-    );
+    assert_eq!([1, 2, 15].map(|id| options.priority(raft_core::NodeId(id))), [50, 90, 0]);
     assert_eq!(parse_address(&settings.fields()), (settings, refused));
 }
 

@@ -34,19 +34,9 @@ mod tests {
     fn a_band_lasts_until_the_last_link_is_repaired() {
         let mut journal = Journal::default();
         for (at, (to, cut)) in (1..).zip([(2, true), (3, true), (2, false), (3, false), (3, false), (2, true)]) {
-            let act = ToldAct::Link {
-                from: NodeId(1),
-                to: NodeId(to),
-                cut,
-            };
-            journal.add(
-                Instant(at),
-                Record::Action(JournalAction::new(ActionId(at as u32), Author::Person, act)),
-            );
+            let act = ToldAct::Link { from: NodeId(1), to: NodeId(to), cut };
+            journal.add(Instant(at), Record::Action(JournalAction::new(ActionId(at as u32), Author::Person, act)));
         }
-        assert_eq!(
-            cut_times(&journal, Instant(9)),
-            [(Instant(1), Instant(4)), (Instant(6), Instant(9))]
-        );
+        assert_eq!(cut_times(&journal, Instant(9)), [(Instant(1), Instant(4)), (Instant(6), Instant(9))]);
     }
 }

@@ -85,13 +85,7 @@ impl FoldedAxis {
             let mut edge = x;
             for (from, until, px) in [(from, busy_from, WAIT_PX), (busy_from, until, EPISODE_PX)] {
                 let width = (px * until.since(from).as_millis_f64().sqrt()).min(EPISODE_PX_MAX);
-                axis.stretches.push(Stretch {
-                    episode: Some(span.number),
-                    from,
-                    until,
-                    x: edge,
-                    width,
-                });
+                axis.stretches.push(Stretch { episode: Some(span.number), from, until, x: edge, width });
                 edge += width;
             }
             axis.title_end = x + span.title_px;
@@ -105,16 +99,7 @@ impl FoldedAxis {
     /// Lays out the time between two instants evenly, from the pixel `left` on. It belongs to the episode 0, which no
     /// story has.
     pub fn even(from: Instant, until: Instant, left: f64, width: f64) -> FoldedAxis {
-        FoldedAxis {
-            stretches: vec![Stretch {
-                episode: Some(0),
-                from,
-                until,
-                x: left,
-                width,
-            }],
-            title_end: 0.0,
-        }
+        FoldedAxis { stretches: vec![Stretch { episode: Some(0), from, until, x: left, width }], title_end: 0.0 }
     }
 
     /// Narrows all parts alike, so that the axis ends at the pixel `right` at the latest.
@@ -132,13 +117,7 @@ impl FoldedAxis {
     /// Appends idle time up to an instant.
     fn push_idle(&mut self, until: Instant, width: f64) {
         let from = self.stretches.last().map_or(until, |last| last.until);
-        self.stretches.push(Stretch {
-            episode: None,
-            from,
-            until: until.max(from),
-            x: self.end(),
-            width,
-        });
+        self.stretches.push(Stretch { episode: None, from, until: until.max(from), x: self.end(), width });
     }
 
     /// Returns all parts, from left to right.
@@ -211,10 +190,8 @@ mod tests {
 
     #[test]
     fn an_hour_of_idle_time_is_as_wide_as_a_second() {
-        let (short, long) = (
-            axis(&[(200, 300), (1_300, 1_400)], 1_400),
-            axis(&[(200, 300), (3_600_300, 3_600_400)], 3_600_400),
-        );
+        let (short, long) =
+            (axis(&[(200, 300), (1_300, 1_400)], 1_400), axis(&[(200, 300), (3_600_300, 3_600_400)], 3_600_400));
         assert_eq!(short.end(), long.end());
         let folds = |axis: &FoldedAxis| axis.stretches().iter().filter_map(Stretch::folded).collect::<Vec<_>>();
         assert_eq!(folds(&short), ["1 s"]);

@@ -38,9 +38,7 @@ pub fn divide(cluster: &Cluster, reach: &dyn Fn(usize, usize, usize, usize) -> b
     // Only voters decide which part has a majority. All other nodes stay with the voter before the leader.
     let count = voters.len().max(1);
     let place = |seat: usize| place_of(nodes[seat]).unwrap_or((leader + count - 1) % count);
-    changes(cluster, &|one, other| {
-        Some(!reach(place(one), place(other), count, leader))
-    })
+    changes(cluster, &|one, other| Some(!reach(place(one), place(other), count, leader)))
 }
 
 /// Returns the changes that cut or repair links in both directions. For the places of two nodes in the ring, `wanted` returns whether
@@ -52,12 +50,7 @@ pub fn changes(cluster: &Cluster, wanted: &dyn Fn(usize, usize) -> Option<bool>)
             if let Some(is_cut) = wanted(seat, other_seat)
                 && (cluster.is_cut(one, other) != is_cut || cluster.is_cut(other, one) != is_cut)
             {
-                changes.push(LinkChange {
-                    one,
-                    other,
-                    cuts_there: is_cut,
-                    cuts_back: is_cut,
-                });
+                changes.push(LinkChange { one, other, cuts_there: is_cut, cuts_back: is_cut });
             }
         }
     }
@@ -74,19 +67,10 @@ pub fn near_side(works: &[bool], leader: usize) -> Vec<bool> {
         Vec::from_iter((0..count).map(|seat| (seat + count + before - leader) % count < length))
     };
     // *You* need the room to the left of the first node, so the wall avoids that gap.
-    let usual = row(
-        count / 2,
-        usize::from(count > 3 && (leader == 0 || leader + count / 2 == count)),
-    );
-    let others = (1..=count / 2)
-        .rev()
-        .flat_map(|length| (0..length).map(move |before| row(length, before)));
+    let usual = row(count / 2, usize::from(count > 3 && (leader == 0 || leader + count / 2 == count)));
+    let others = (1..=count / 2).rev().flat_map(|length| (0..length).map(move |before| row(length, before)));
     let leaves_majority = |near: &Vec<bool>| 2 * (0..count).filter(|seat| works[*seat] && !near[*seat]).count() > count;
-    [usual.clone()]
-        .into_iter()
-        .chain(others)
-        .find(leaves_majority)
-        .unwrap_or(usual)
+    [usual.clone()].into_iter().chain(others).find(leaves_majority).unwrap_or(usual)
 }
 
 #[cfg(test)]

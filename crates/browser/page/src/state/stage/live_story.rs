@@ -85,11 +85,7 @@ impl Heard {
 impl LiveStory {
     /// Starts with so many nodes, which are down.
     pub fn new(count: u8, has_servers: bool) -> LiveStory {
-        LiveStory {
-            teller: Teller::new(Instant(0), count),
-            has_servers,
-            ..LiveStory::default()
-        }
+        LiveStory { teller: Teller::new(Instant(0), count), has_servers, ..LiveStory::default() }
     }
 
     /// Takes what happens at the present instant.
@@ -99,33 +95,16 @@ impl LiveStory {
             StoryInput::Record(record) => self.write(now, record),
             StoryInput::Booting(id) => {
                 self.forget(id);
-                self.running.push(Heard {
-                    id,
-                    until: now,
-                    booted: now,
-                    has_state: false,
-                });
+                self.running.push(Heard { id, until: now, booted: now, has_state: false });
             }
             StoryInput::Report(id, report) => {
                 let Some(heard) = self.running.iter_mut().find(|heard| heard.id == id) else {
                     return;
                 };
                 heard.until = heard.until.max(report.now);
-                let at = if self.has_servers {
-                    report.now.min(now)
-                } else {
-                    report.now.max(heard.booted)
-                };
+                let at = if self.has_servers { report.now.min(now) } else { report.now.max(heard.booted) };
                 let is_first = !std::mem::replace(&mut heard.has_state, true);
-                self.teller.hear(
-                    at,
-                    id,
-                    if is_first {
-                        NodeNews::Began(report)
-                    } else {
-                        NodeNews::Report(report)
-                    },
-                );
+                self.teller.hear(at, id, if is_first { NodeNews::Began(report) } else { NodeNews::Report(report) });
             }
             StoryInput::Reported(id, until) => {
                 if let Some(heard) = self.running.iter_mut().find(|heard| heard.id == id) {
@@ -160,11 +139,7 @@ impl LiveStory {
 
     /// Writes an action, and returns the number that it gives to it. Until [`LiveStory::end_gesture`], acts of one kind join the first.
     pub fn act(&mut self, now: Instant, mut action: JournalAction) -> ActionId {
-        let at = match self
-            .gesture
-            .as_ref()
-            .filter(|_| self.joins(action.author, &action.acts[0]))
-        {
+        let at = match self.gesture.as_ref().filter(|_| self.joins(action.author, &action.acts[0])) {
             Some((at, first)) => {
                 action.id = first.id;
                 *at
@@ -206,9 +181,7 @@ impl LiveStory {
 
     /// Reports whether an act would join the last action.
     pub fn joins(&self, author: Author, act: &ToldAct) -> bool {
-        self.gesture
-            .as_ref()
-            .is_some_and(|(_, first)| first.author == author && first.acts[0].goes_with(act))
+        self.gesture.as_ref().is_some_and(|(_, first)| first.author == author && first.acts[0].goes_with(act))
     }
 
     /// Reports whether further acts can join the last action.
@@ -249,19 +222,12 @@ impl LiveStory {
         if self.load.is_due(now) {
             self.write_load(now);
         }
-        self.teller
-            .tell_before(self.complete_before(now).max(Instant(now.0.saturating_sub(LAG_MAX.0))))
+        self.teller.tell_before(self.complete_before(now).max(Instant(now.0.saturating_sub(LAG_MAX.0))))
     }
 
     fn complete_before(&self, now: Instant) -> Instant {
-        let heard = self
-            .running
-            .iter()
-            .filter(|_| !self.has_servers)
-            .map(|heard| heard.until);
-        heard
-            .chain(self.gesture.as_ref().map(|(at, _)| *at))
-            .fold(now, Instant::min)
+        let heard = self.running.iter().filter(|_| !self.has_servers).map(|heard| heard.until);
+        heard.chain(self.gesture.as_ref().map(|(at, _)| *at)).fold(now, Instant::min)
     }
 
     /// Returns the instant that the nodes should confirm, if the story waits for them.
@@ -287,21 +253,12 @@ mod tests {
             }
             live.tell(now);
         }
-        live.take(
-            Instant(12_000_000),
-            StoryInput::Act(Author::Person, ToldAct::Crash(NodeId(1))),
-        );
+        live.take(Instant(12_000_000), StoryInput::Act(Author::Person, ToldAct::Crash(NodeId(1))));
         let counts = live.journal.entries().iter().map(|(_, record)| match record {
             Record::Load(count, 0) => Some(*count),
             _ => None,
         });
-        assert_eq!(
-            (admitted, Vec::from_iter(counts)),
-            (3, vec![Some(5_001), Some(5_001), Some(1_995), None])
-        );
-        assert!(
-            !live.admits_script_call(Instant(20_000_000)),
-            "the episode of the crash is open"
-        );
+        assert_eq!((admitted, Vec::from_iter(counts)), (3, vec![Some(5_001), Some(5_001), Some(1_995), None]));
+        assert!(!live.admits_script_call(Instant(20_000_000)), "the episode of the crash is open");
     }
 }

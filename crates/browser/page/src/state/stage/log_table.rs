@@ -212,29 +212,18 @@ impl Column {
         // Two logs that differ in their last common entry also differ in all that follows.
         let differs_from = |node: &Node, other: &Node| {
             let common = other.last_index().min(index);
-            node.entry(common)
-                .zip(other.entry(common))
-                .is_some_and(|(own, other)| own.term != other.term)
+            node.entry(common).zip(other.entry(common)).is_some_and(|(own, other)| own.term != other.term)
         };
         let mut holders = nodes.iter().filter(|node| node.entry(index).is_some());
         let is_disputed =
             detail != Detail::Terms && holders.any(|node| nodes.iter().any(|other| differs_from(node, other)));
-        let badge = terms.last().filter(|_| is_disputed).map_or(0, |term| {
-            term.0.to_string().len() as u32 * DIGIT_WIDTH + BADGE_PADDING_WIDTH
-        });
+        let badge = terms
+            .last()
+            .filter(|_| is_disputed)
+            .map_or(0, |term| term.0.to_string().len() as u32 * DIGIT_WIDTH + BADGE_PADDING_WIDTH);
         let widths = contents.iter().flatten().map(Content::width);
-        let index_width = if detail == Detail::Plain {
-            0
-        } else {
-            number_width(index.0)
-        };
-        Some(Column {
-            index,
-            width: (widths.max()? + badge).max(index_width),
-            terms,
-            is_disputed,
-            contents,
-        })
+        let index_width = if detail == Detail::Plain { 0 } else { number_width(index.0) };
+        Some(Column { index, width: (widths.max()? + badge).max(index_width), terms, is_disputed, contents })
     }
 }
 
@@ -254,11 +243,7 @@ pub fn log_table_showing(cluster: &Cluster, room: u32, detail: Detail, marked: O
 
 /// Returns the first and the last index that any log has.
 pub fn span(cluster: &Cluster) -> (LogIndex, LogIndex) {
-    let nodes = || {
-        cluster
-            .nodes()
-            .filter(|node| !node.is_removed() && !node.log.is_empty())
-    };
+    let nodes = || cluster.nodes().filter(|node| !node.is_removed() && !node.log.is_empty());
     (
         nodes().map(|node| node.snapshot_index.next()).min().unwrap_or_default(),
         nodes().map(Node::last_index).max().unwrap_or_default(),
@@ -267,10 +252,8 @@ pub fn span(cluster: &Cluster) -> (LogIndex, LogIndex) {
 
 /// Like [`log_table`], with the columns up to an index. If the logs begin shortly before it, later columns fill the room.
 pub fn log_table_until(cluster: &Cluster, room: u32, detail: Detail, until: LogIndex) -> LogTable {
-    let nodes: Vec<&Node> = cluster
-        .nodes()
-        .filter(|node| !node.is_removed() || (detail != Detail::Plain && node.runs()))
-        .collect();
+    let nodes: Vec<&Node> =
+        cluster.nodes().filter(|node| !node.is_removed() || (detail != Detail::Plain && node.runs())).collect();
     let last = nodes.iter().map(|node| node.last_index()).max().unwrap_or_default();
     let snapshot_of = |node: &Node| Some(node.status.as_ref()?.snapshot_index).filter(|index| *index > LogIndex::ZERO);
     let snapshot_width = match nodes.iter().find_map(|node| snapshot_of(node)) {
@@ -281,10 +264,7 @@ pub fn log_table_until(cluster: &Cluster, room: u32, detail: Detail, until: LogI
     let fold_width = snapshot_width + text_width(last.to_string().len() + 1);
     let (end, mut last) = (last, last.min(until));
     let (mut columns, mut used) = (Vec::new(), 0);
-    for column in (1..=last.0)
-        .rev()
-        .map_while(|index| Column::of(&nodes, LogIndex(index), detail))
-    {
+    for column in (1..=last.0).rev().map_while(|index| Column::of(&nodes, LogIndex(index), detail)) {
         if used + column.width > room && used > 0 {
             break;
         }
@@ -306,38 +286,18 @@ pub fn log_table_until(cluster: &Cluster, room: u32, detail: Detail, until: LogI
     }
     let row = |node: &&Node| {
         let folded = node.last_index().0.min(last.0 - columns.len() as u64);
-        let covered = |index| {
-            columns
-                .iter()
-                .filter(|it| it.index <= index)
-                .map(|it| it.width)
-                .sum::<u32>()
-        };
+        let covered = |index| columns.iter().filter(|it| it.index <= index).map(|it| it.width).sum::<u32>();
         let width = |index: LogIndex| {
-            if index.0 < folded {
-                snapshot_width
-            } else {
-                fold_width + covered(index)
-            }
+            if index.0 < folded { snapshot_width } else { fold_width + covered(index) }
         };
-        Row {
-            id: node.id,
-            folded,
-            cells: Vec::new(),
-            snapshot: snapshot_of(node).map(|index| (index, width(index))),
-        }
+        Row { id: node.id, folded, cells: Vec::new(), snapshot: snapshot_of(node).map(|index| (index, width(index))) }
     };
     let mut rows: Vec<Row> = nodes.iter().map(row).collect();
     let mut terms: Vec<(Option<Term>, u32)> = Vec::new();
     let numbered = columns.iter().rev().filter(|_| detail != Detail::Plain);
     let indexes = numbered.map(|column| (column.index, column.width)).collect();
     for column in columns.into_iter().rev() {
-        let Column {
-            index,
-            width,
-            is_disputed,
-            ..
-        } = column;
+        let Column { index, width, is_disputed, .. } = column;
         let heading = column.terms.first().copied().filter(|_| !is_disputed);
         match terms.last_mut() {
             Some((before, together)) if *before == heading => *together += width,
@@ -347,22 +307,14 @@ pub fn log_table_until(cluster: &Cluster, room: u32, detail: Detail, until: LogI
             if index <= node.last_index() {
                 let is_unflushed = detail != Detail::Plain && content.is_some() && !node.has_flushed(index);
                 let shows_term = is_disputed && content.as_ref().is_some_and(|it| !matches!(it, Content::Term(_)));
-                row.cells.push(Cell {
-                    shows_term,
-                    ..cell(node, index, width, content, is_unflushed)
-                });
+                row.cells.push(Cell { shows_term, ..cell(node, index, width, content, is_unflushed) });
             }
         }
     }
     if let Some((_, width)) = terms.last_mut() {
         *width += room.saturating_sub(used + fold_width);
     }
-    LogTable {
-        fold_width,
-        terms: if detail == Detail::Terms { Vec::new() } else { terms },
-        rows,
-        indexes,
-    }
+    LogTable { fold_width, terms: if detail == Detail::Terms { Vec::new() } else { terms }, rows, indexes }
 }
 
 fn cell(node: &Node, index: LogIndex, width: u32, content: Option<Content>, is_unflushed: bool) -> Cell {
@@ -372,14 +324,10 @@ fn cell(node: &Node, index: LogIndex, width: u32, content: Option<Content>, is_u
         term: node.entry(index).map(|entry| entry.term),
         shows_term: false,
         content: content.unwrap_or(Content::InSnapshot),
-        is_committed: node.status.as_ref().is_some_and(|status| {
-            index
-                <= if node.is_up() {
-                    status.commit_index
-                } else {
-                    status.snapshot_index
-                }
-        }),
+        is_committed: node
+            .status
+            .as_ref()
+            .is_some_and(|status| index <= if node.is_up() { status.commit_index } else { status.snapshot_index }),
         is_unflushed,
     }
 }
@@ -394,21 +342,14 @@ mod tests {
     use crate::state::glossary::words;
 
     fn no_op(term: u64) -> Entry<Command> {
-        Entry {
-            term: Term(term),
-            payload: Payload::NoOp,
-        }
+        Entry { term: Term(term), payload: Payload::NoOp }
     }
 
     fn push(term: u64, item: i64) -> Entry<Command> {
         let (qid, session, sequence) = (QueueId(1), SessionId { index: 1, nonce: 2 }, Sequence(item as u64));
         Entry {
             term: Term(term),
-            payload: Payload::Command(Command::Write {
-                session,
-                sequence,
-                write: Write::Push { qid, item },
-            }),
+            payload: Payload::Command(Command::Write { session, sequence, write: Write::Push { qid, item } }),
         }
     }
 
@@ -426,18 +367,8 @@ mod tests {
         let table = log_table(&cluster, 110, Detail::Plain);
         let cells = |row: &Row| Vec::from_iter(row.cells.iter().map(|cell| (cell.width, cell.shows_term)));
         let rows: Vec<_> = table.rows.iter().map(cells).collect();
-        assert_eq!(
-            rows,
-            [
-                &[(21, false), (41, true)][..],
-                &[(21, false), (41, true), (41, true)],
-                &[]
-            ]
-        );
-        assert_eq!(
-            (table.fold_width, table.terms),
-            (0, vec![(Some(Term(1)), 21), (None, 89)])
-        );
+        assert_eq!(rows, [&[(21, false), (41, true)][..], &[(21, false), (41, true), (41, true)], &[]]);
+        assert_eq!((table.fold_width, table.terms), (0, vec![(Some(Term(1)), 21), (None, 89)]));
     }
 
     #[test]
@@ -496,9 +427,7 @@ mod tests {
     #[test]
     fn only_a_committed_entry_under_the_rules_of_raft_is_called_final() {
         let mut cluster = with_logs(&[&[push(1, 1), push(1, 2)]]);
-        cluster.set(NodeId(1), |node| {
-            node.status.as_mut().unwrap().commit_index = LogIndex(1)
-        });
+        cluster.set(NodeId(1), |node| node.status.as_mut().unwrap().commit_index = LogIndex(1));
         let are_final = |cluster: &Cluster| {
             let cells = &log_table(cluster, 600, Detail::Plain).rows[0].cells;
             Vec::from_iter(cells.iter().map(|cell| cell.tooltip(cluster).ends_with("it is final")))
@@ -519,10 +448,7 @@ mod tests {
             assert!(cells.iter().any(|cell| cell.index == until));
             assert!((folded + 1..).zip(cells).all(|(index, cell)| cell.index.0 == index));
             let used = fold_width + cells.iter().map(|cell| cell.width).sum::<u32>();
-            assert!(
-                (room - TEXT_WIDTH_MIN..=room).contains(&used),
-                "{used} of {room} up to {until}"
-            );
+            assert!((room - TEXT_WIDTH_MIN..=room).contains(&used), "{used} of {room} up to {until}");
         }
     }
 
@@ -531,10 +457,7 @@ mod tests {
         let table = log_table(&with_logs(&[&[push(1, 7), no_op(2), push(2, 7)]]), 100, Detail::Plain);
         let contents: Vec<_> = table.rows[0].cells.iter().map(|cell| &cell.content).collect();
         let seven = || "7".to_owned();
-        assert_eq!(
-            contents,
-            [&Content::Write(seven()), &Content::NoOp, &Content::Repeat(seven())]
-        );
+        assert_eq!(contents, [&Content::Write(seven()), &Content::NoOp, &Content::Repeat(seven())]);
     }
 
     #[test]
@@ -557,12 +480,7 @@ mod tests {
             let LogTable { fold_width, rows, .. } = log_table(&cluster, room, Detail::Plain);
             let (index, width) = rows[1].snapshot.unwrap();
             assert_eq!((rows[0].snapshot, index.0), (None, base));
-            let replaced: u32 = rows[0]
-                .cells
-                .iter()
-                .filter(|it| it.index <= index)
-                .map(|it| it.width)
-                .sum();
+            let replaced: u32 = rows[0].cells.iter().filter(|it| it.index <= index).map(|it| it.width).sum();
             let count_width = if base < rows[1].folded { text_width(3) } else { 0 };
             assert_eq!(width + count_width, fold_width + replaced, "{base} in {room}");
         }

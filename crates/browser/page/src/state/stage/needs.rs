@@ -30,14 +30,8 @@ pub fn needs(shown: &Cluster, lesson: Option<&LessonView>) -> Vec<&'static str> 
         ("dare", is_dare),
         ("acts", acts),
         ("answer", is_asking),
-        (
-            "cuts",
-            (is_free && has_cuts) || (acts && !is_challenge) || (allows(Permission::Links) && !is_dare),
-        ),
-        (
-            "members",
-            (is_free && has_changed_members) || allows(Permission::Members),
-        ),
+        ("cuts", (is_free && has_cuts) || (acts && !is_challenge) || (allows(Permission::Links) && !is_dare)),
+        ("members", (is_free && has_changed_members) || allows(Permission::Members)),
         ("load", lights(Area::Load)),
         ("verdict", lights(Area::Verdict) && !is_asking),
         ("no-logs", hides(StagePart::Logs)),

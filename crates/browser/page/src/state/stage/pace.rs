@@ -64,13 +64,7 @@ impl Pace {
 
     /// Returns the pace without slow motion.
     pub fn full(settings: &Settings) -> Pace {
-        Pace {
-            rate: settings.rate,
-            until: None,
-            shows_message: false,
-            is_still: false,
-            unseen: None,
-        }
+        Pace { rate: settings.rate, until: None, shows_message: false, is_still: false, unseen: None }
     }
 }
 
@@ -120,10 +114,7 @@ impl Pacer {
     /// flushes. Real servers can also take many times longer for a message than the settings say.
     #[must_use]
     pub fn for_replay(self) -> Pacer {
-        Pacer {
-            is_replay: true,
-            ..self
-        }
+        Pacer { is_replay: true, ..self }
     }
 
     /// Makes it quicker if the story must catch up with a person.
@@ -194,10 +185,7 @@ impl Pacer {
             let halfway = first.map(|at| at + Duration((self.flight_min_ms * 1e3 / 2.0) as u64));
             let until = still.into_iter().chain(halfway).min();
             let durations = matter.iter().map(|flight| flight.ends.since(flight.sent));
-            let shortest_ms = durations
-                .min()
-                .filter(|_| self.is_replay)
-                .map_or(0.0, Duration::as_millis_f64);
+            let shortest_ms = durations.min().filter(|_| self.is_replay).map_or(0.0, Duration::as_millis_f64);
             let flight_ms = self.flight_min_ms.max(shortest_ms / REPLAYED_FLIGHTS_MAX);
             (self.rate(flight_ms, FLIGHT_MS, wall_ms), until)
         } else {
@@ -269,14 +257,8 @@ mod tests {
 
     /// Returns how many wall milliseconds a replay needs for 100 ms of this state, after the first look.
     fn replayed_ms(cluster: &Cluster) -> f64 {
-        let settings = Settings {
-            delay_ms: 0.0,
-            ..Settings::default()
-        };
-        let (mut pacer, now) = (
-            Pacer::new(&settings, Instant(0), 0.0, false).for_replay(),
-            Instant(1_000),
-        );
+        let settings = Settings { delay_ms: 0.0, ..Settings::default() };
+        let (mut pacer, now) = (Pacer::new(&settings, Instant(0), 0.0, false).for_replay(), Instant(1_000));
         pacer.note_seen(now);
         100.0 / pacer.pace(cluster, now, 2.0 * FIRST_LOOK_MS, None).rate
     }
@@ -284,14 +266,8 @@ mod tests {
     #[test]
     fn full_speed_waits_for_a_page_that_is_behind_the_reports() {
         let pace = |now| Pace::following(&Settings::default(), Instant(now), Instant(0));
-        assert_eq!(
-            [0, 100_000, 900_000].map(|now| pace(now).until.unwrap().0),
-            [LEAD.0, LEAD.0, 900_000]
-        );
-        assert_eq!(
-            [0, 100_000, 900_000].map(|now| pace(now).unseen.is_some()),
-            [false, true, true]
-        );
+        assert_eq!([0, 100_000, 900_000].map(|now| pace(now).until.unwrap().0), [LEAD.0, LEAD.0, 900_000]);
+        assert_eq!([0, 100_000, 900_000].map(|now| pace(now).unseen.is_some()), [false, true, true]);
     }
 
     #[test]
@@ -301,11 +277,7 @@ mod tests {
         assert!(cluster.nodes().any(is_flushing));
         assert!(replayed_ms(&cluster) < 1_500.0);
         cluster.flights.insert(Flight {
-            id: MessageId {
-                from: NodeId(1),
-                boot: 1,
-                number: 1,
-            },
+            id: MessageId { from: NodeId(1), boot: 1, number: 1 },
             to: NodeId(2),
             sent: Instant(0),
             due: Instant(100_000),

@@ -35,10 +35,7 @@ pub fn queues(cluster: &Cluster) -> &[QueueSummary] {
 
 /// Reports whether no running node has the queues in its memory, although committed entries on the disks will rebuild them.
 pub fn are_only_on_disks(cluster: &Cluster) -> bool {
-    let mut running = cluster
-        .nodes()
-        .filter(|node| node.is_up())
-        .filter_map(|node| node.status.as_ref());
+    let mut running = cluster.nodes().filter(|node| node.is_up()).filter_map(|node| node.status.as_ref());
     let committed = cluster.commit_index();
     committed > LogIndex::ZERO
         && cluster.nodes().any(|node| !node.is_in_memory())
@@ -58,9 +55,8 @@ pub fn shown_queue(cluster: &Cluster, wanted: Option<QueueName>, hidden: Label) 
 pub fn coming_queue(cluster: &Cluster, wanted: Option<QueueName>, beside: NodeId, open: &[OpenCall]) -> Option<Label> {
     let QueueName::Label(label) = wanted? else { return None };
     let (side, creation) = (cluster.side_of(beside), Operation::Write(Write::CreateQueue { label }));
-    let is_elsewhere = open
-        .iter()
-        .any(|call| *call.operation == creation && call.action.beside.is_some_and(|id| !side.contains(&id)));
+    let is_elsewhere =
+        open.iter().any(|call| *call.operation == creation && call.action.beside.is_some_and(|id| !side.contains(&id)));
     (!is_elsewhere && queues(cluster).iter().all(|queue| queue.label != label)).then_some(label)
 }
 
@@ -72,11 +68,7 @@ pub fn items(queue: &QueueSummary, boxes: usize) -> Vec<Shown> {
         return known.collect();
     }
     // Nodes report only the beginning of a long queue.
-    let at_end = if queue.items.len() as u64 == queue.size {
-        (boxes - 1) / 2
-    } else {
-        0
-    };
+    let at_end = if queue.items.len() as u64 == queue.size { (boxes - 1) / 2 } else { 0 };
     let at_start = (boxes - 1 - at_end).min(queue.items.len());
     let more = Shown::More(queue.size - (at_start + at_end) as u64);
     let end = known.clone().skip(queue.items.len() - at_end);
@@ -124,10 +116,8 @@ pub fn short_command(line: &str) -> Option<ShortCommand> {
 
 /// Returns the word that is meant as an item, even if it is none: the only one after `push`, or a lone one that begins like a number.
 pub fn meant_item(line: &str) -> Option<&str> {
-    let is_like_number = |word: &str| {
-        word.trim_start_matches(['+', '-', '.'])
-            .starts_with(|sign: char| sign.is_ascii_digit())
-    };
+    let is_like_number =
+        |word: &str| word.trim_start_matches(['+', '-', '.']).starts_with(|sign: char| sign.is_ascii_digit());
     match line.split_whitespace().collect::<Vec<_>>()[..] {
         [name, word] if name.eq_ignore_ascii_case("push") => Some(word),
         [word] if is_like_number(word) => Some(word),
@@ -141,12 +131,7 @@ mod tests {
     use super::*;
 
     fn queue(size: u64, reported: i64) -> QueueSummary {
-        QueueSummary {
-            label: Label(7),
-            qid: QueueId(1),
-            size,
-            items: (1..=reported).collect(),
-        }
+        QueueSummary { label: Label(7), qid: QueueId(1), size, items: (1..=reported).collect() }
     }
 
     #[test]

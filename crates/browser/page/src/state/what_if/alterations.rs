@@ -47,21 +47,13 @@ impl Offer {
         };
         let log = |node: &Node| {
             let status = node.status.as_ref().filter(|it| it.durable_index > it.snapshot_index)?;
-            Some(choice(
-                node.id,
-                status.durable_index,
-                status.snapshot_index,
-                status.durable_index.prev(),
-            ))
+            Some(choice(node.id, status.durable_index, status.snapshot_index, status.durable_index.prev()))
         };
         let leader = cluster.leader();
-        let followers = leader
-            .and_then(|node| node.status.as_ref())
-            .into_iter()
-            .flat_map(|status| {
-                let progress = status.progress.iter();
-                progress.map(|it| choice(it.id, it.next_index, LogIndex(1), status.last_index.next()))
-            });
+        let followers = leader.and_then(|node| node.status.as_ref()).into_iter().flat_map(|status| {
+            let progress = status.progress.iter();
+            progress.map(|it| choice(it.id, it.next_index, LogIndex(1), status.last_index.next()))
+        });
         let refusal = match cluster.configuration().voters().count() {
             _ if !cluster.options.features.change_members => Some("The members of this cluster are fixed."),
             0 | 1 => Some("The last voter cannot be removed."),

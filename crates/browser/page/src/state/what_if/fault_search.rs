@@ -27,9 +27,7 @@ pub const GOALS: [(&str, &str); 8] = [
 /// Returns [`GOALS`], and one more goal for each member.
 pub fn goals(members: usize) -> Vec<(String, String)> {
     let leads = (1..=members as u8).map(|id| (format!("node {id} leads"), format!("{} leads", NodeId(id))));
-    let fixed = GOALS
-        .iter()
-        .map(|(goal, name)| ((*goal).to_owned(), (*name).to_owned()));
+    let fixed = GOALS.iter().map(|(goal, name)| ((*goal).to_owned(), (*name).to_owned()));
     fixed.chain(leads).collect()
 }
 
@@ -204,18 +202,9 @@ mod tests {
     fn inquiry(working: u32) -> Inquiry {
         Inquiry {
             number: 0,
-            question: FutureQuestion {
-                goal: String::new(),
-                faults: 1,
-                seconds: 1,
-                kinds: Vec::new(),
-            },
+            question: FutureQuestion { goal: String::new(), faults: 1, seconds: 1, kinds: Vec::new() },
             name: None,
-            start: Arc::new(FutureStart {
-                name: String::new(),
-                at: Instant(0),
-                state: Vec::new(),
-            }),
+            start: Arc::new(FutureStart { name: String::new(), at: Instant(0), state: Vec::new() }),
             working,
             tried: 0,
             took_ms: 0,
@@ -261,11 +250,7 @@ mod tests {
         let impossible = "Impossible within these bounds";
         for (possibility, early, last) in [
             (Possibility::Impossible { bounds, states: 1 }, impossible, impossible),
-            (
-                Possibility::Possible(future),
-                "Searching…",
-                "Possible, but none in 20,000",
-            ),
+            (Possibility::Possible(future), "Searching…", "Possible, but none in 20,000"),
             (Possibility::Undecided(String::new()), "Searching…", "None in 20,000"),
         ] {
             let report = |tried, outcome| FutureReport { tried, outcome };

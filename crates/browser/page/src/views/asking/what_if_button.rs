@@ -13,7 +13,17 @@ use crate::views::common::widgets::{Flag, act};
 /// The button.
 #[component]
 pub(crate) fn WhatIfButton(hidden: Flag) -> impl IntoView {
-    view! { <button data-do="what-if" aria-controls="future" title="See what else could have happened" hidden=hidden on:click=act(open)>"What if…"</button> }
+    view! {
+        <button
+            data-do="what-if"
+            aria-controls="future"
+            title="See what else could have happened"
+            hidden=hidden
+            on:click=act(open)
+        >
+            "What if…"
+        </button>
+    }
 }
 
 /// Shows the panel. It needs the end of the episode, so a story that is still being told is skipped.

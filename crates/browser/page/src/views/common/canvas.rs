@@ -28,10 +28,7 @@ impl Palette {
         let root = browser::document().document_element().expect("a document has a root");
         let style = browser::window().get_computed_style(&root).ok().flatten();
         let colour = |name: &str| {
-            let value = style
-                .as_ref()
-                .and_then(|style| style.get_property_value(name).ok())
-                .unwrap_or_default();
+            let value = style.as_ref().and_then(|style| style.get_property_value(name).ok()).unwrap_or_default();
             value.trim().to_owned()
         };
         Palette {
@@ -86,11 +83,8 @@ pub(crate) fn resolved(name: &str) -> String {
 }
 
 /// The settings of the system that change colours.
-const COLOUR_SETTINGS: [&str; 3] = [
-    "(prefers-color-scheme: dark)",
-    "(prefers-contrast: more)",
-    "(forced-colors: active)",
-];
+const COLOUR_SETTINGS: [&str; 3] =
+    ["(prefers-color-scheme: dark)", "(prefers-contrast: more)", "(forced-colors: active)"];
 
 fn query(setting: &str) -> Option<MediaQueryList> {
     browser::window().match_media(setting).ok().flatten()
@@ -101,12 +95,10 @@ fn query(setting: &str) -> Option<MediaQueryList> {
 pub(crate) fn theme() -> String {
     let root = browser::document().document_element();
     let chosen = root.and_then(|root| root.get_attribute("data-theme"));
-    COLOUR_SETTINGS
-        .iter()
-        .fold(chosen.unwrap_or_default(), |theme, setting| {
-            let is_on = query(setting).is_some_and(|query| query.matches());
-            theme + if is_on { " on" } else { " off" }
-        })
+    COLOUR_SETTINGS.iter().fold(chosen.unwrap_or_default(), |theme, setting| {
+        let is_on = query(setting).is_some_and(|query| query.matches());
+        theme + if is_on { " on" } else { " off" }
+    })
 }
 
 /// Asks for a new frame whenever the system changes the colours. Nothing else may move at that moment.
@@ -163,9 +155,6 @@ pub(crate) fn line(context: &CanvasRenderingContext2d, from: (f64, f64), to: (f6
 
 /// Sets the lengths of dashes; none for a solid line.
 pub(crate) fn dashes(context: &CanvasRenderingContext2d, lengths: &[f64]) {
-    let list: js_sys::Array = lengths
-        .iter()
-        .map(|&length| wasm_bindgen::JsValue::from_f64(length))
-        .collect();
+    let list: js_sys::Array = lengths.iter().map(|&length| wasm_bindgen::JsValue::from_f64(length)).collect();
     let _ = context.set_line_dash(&list);
 }

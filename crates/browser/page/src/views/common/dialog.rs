@@ -36,11 +36,7 @@ pub(crate) fn close(id: &str) {
 
 /// Reports whether a dialog is open.
 pub(crate) fn is_open() -> bool {
-    browser::document()
-        .query_selector("dialog[open]")
-        .ok()
-        .flatten()
-        .is_some()
+    browser::document().query_selector("dialog[open]").ok().flatten().is_some()
 }
 
 fn dialog(id: &str) -> Option<HtmlDialogElement> {

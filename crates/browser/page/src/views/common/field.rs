@@ -33,10 +33,7 @@ pub(crate) fn number(
         let typed = field.value();
         refused.set(match range.check(stored_settings::number(&typed)) {
             _ if may_group_thousands(&typed) => {
-                format!(
-                    "{typed} can mean two numbers: write thousands without a separator. It stays {}.",
-                    current()
-                )
+                format!("{typed} can mean two numbers: write thousands without a separator. It stays {}.", current())
             }
             Ok(value) => {
                 set(value);
@@ -69,14 +66,28 @@ pub(crate) fn number(
         text
     });
     view! {
-        <label class="row"><span>{range.label}</span>
-            <input node_ref=input type="number" min=range.least.to_string() max=range.most.to_string() step=if range.whole { "1" } else { "any" }
-                aria-label=range.label aria-invalid=text(move |_| refused.with(|why| !why.is_empty()).to_string())
-                on:beforeinput=widgets::on(comma_to_point) on:change=typed on:blur=left on:wheel=scrolled />
-            " " {range.unit}
+        <label class="row">
+            <span>{range.label}</span>
+            <input
+                node_ref=input
+                type="number"
+                min=range.least.to_string()
+                max=range.most.to_string()
+                step=if range.whole { "1" } else { "any" }
+                aria-label=range.label
+                aria-invalid=text(move |_| refused.with(|why| !why.is_empty()).to_string())
+                on:beforeinput=widgets::on(comma_to_point)
+                on:change=typed
+                on:blur=left
+                on:wheel=scrolled
+            />
+            " "
+            {range.unit}
             {kept(input, shown)}
         </label>
-        <p class="refused" role="alert" hidden=flag(move |_| refused.with(String::is_empty))>{text(move |_| refused.get())}</p>
+        <p class="refused" role="alert" hidden=flag(move |_| refused.with(String::is_empty))>
+            {text(move |_| refused.get())}
+        </p>
     }
 }
 
@@ -141,8 +152,18 @@ pub(crate) fn line(
         send(takes(event_target_value(&event)));
     });
     view! {
-        <label>{label}<input node_ref=input type="text" maxlength="200" data-say=says aria-label=label
-            on:input=typing on:change=typed /></label>
+        <label>
+            {label}
+            <input
+                node_ref=input
+                type="text"
+                maxlength="200"
+                data-say=says
+                aria-label=label
+                on:input=typing
+                on:change=typed
+            />
+        </label>
         {kept(input, current)}
     }
 }
@@ -168,8 +189,17 @@ pub(crate) fn search(input: NodeRef<Input>, then: Box<dyn Fn(String)>) -> impl I
         }
     });
     view! {
-        <input node_ref=input type="search" data-say="search" aria-label="Search" placeholder="search"
+        <input
+            node_ref=input
+            type="search"
+            data-say="search"
+            aria-label="Search"
+            placeholder="search"
             title="Find a word in the events; Enter again, or N, finds the next"
-            value=draft.get_untracked() on:input=typing on:change=typed on:keydown=pressed />
+            value=draft.get_untracked()
+            on:input=typing
+            on:change=typed
+            on:keydown=pressed
+        />
     }
 }

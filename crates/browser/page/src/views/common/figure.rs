@@ -16,18 +16,11 @@ pub(crate) fn paint(
     context.set_line_width(EDGE_PX);
     for shape in &figure.shapes {
         match shape {
-            &Shape::Box {
-                area: [x, y, width, height],
-                radius,
-                fill,
-                edge,
-            } => {
+            &Shape::Box { area: [x, y, width, height], radius, fill, edge } => {
                 let (left, top, right, bottom) = (x + radius, y + radius, x + width - radius, y + height - radius);
                 context.begin_path();
                 for (quarter, (x, y)) in
-                    (0..4)
-                        .map(f64::from)
-                        .zip([(right, bottom), (left, bottom), (left, top), (right, top)])
+                    (0..4).map(f64::from).zip([(right, bottom), (left, bottom), (left, top), (right, top)])
                 {
                     let _ = context.arc(x, y, radius, quarter * FRAC_PI_2, (quarter + 1.0) * FRAC_PI_2);
                 }
@@ -37,13 +30,7 @@ pub(crate) fn paint(
                 context.set_stroke_style_str(&value(edge));
                 context.stroke();
             }
-            Shape::Text {
-                at,
-                size,
-                colour,
-                is_mark,
-                text,
-            } => {
+            Shape::Text { at, size, colour, is_mark, text } => {
                 let (weight, align) = if *is_mark { (700, "center") } else { (400, "left") };
                 context.set_font(&format!("{weight} {}px {family}", *size as u32));
                 context.set_text_align(align);

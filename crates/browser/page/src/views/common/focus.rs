@@ -73,9 +73,7 @@ fn follow() {
 pub(crate) fn leave(input: NodeRef<Input>) {
     let Some(input) = input.get_untracked() else { return };
     let section = input.closest("section, dialog").ok().flatten();
-    let title = section
-        .as_ref()
-        .and_then(|section| section.query_selector("[autofocus]").ok()?);
+    let title = section.as_ref().and_then(|section| section.query_selector("[autofocus]").ok()?);
     let section = title.or(section);
     let _ = input.blur();
     browser::after(0, move || {
@@ -103,10 +101,11 @@ fn focus(section: Element) {
 pub(crate) fn SkipButton(label: &'static str, to: &'static str, or: &'static str) -> impl IntoView {
     let skip = super::widgets::act(move || {
         let is_seen = |element: &HtmlElement| element.offset_parent().is_some();
-        let _ = browser::find(to)
-            .filter(is_seen)
-            .or_else(|| browser::find(or))
-            .map(|element| element.focus());
+        let _ = browser::find(to).filter(is_seen).or_else(|| browser::find(or)).map(|element| element.focus());
     });
-    view! { <button class="skip sr-only" on:click=skip>{label}</button> }
+    view! {
+        <button class="skip sr-only" on:click=skip>
+            {label}
+        </button>
+    }
 }

@@ -17,7 +17,13 @@ pub(crate) fn FoldButton(part: Part, title: &'static str) -> impl IntoView {
         choose(before.with(part, !before.has(part)));
     });
     view! {
-        <button class="fold-button" data-fold=part.name() title=title aria-expanded=text(move |model| pressed(model.is_unfolded(part))) on:click=toggle>
+        <button
+            class="fold-button"
+            data-fold=part.name()
+            title=title
+            aria-expanded=text(move |model| pressed(model.is_unfolded(part)))
+            on:click=toggle
+        >
             {text(move |model| if model.is_unfolded(part) { "Less" } else { "More" }.to_owned())}
         </button>
     }
@@ -28,8 +34,15 @@ pub(crate) fn FoldButton(part: Part, title: &'static str) -> impl IntoView {
 pub(crate) fn WorkbenchButton() -> impl IntoView {
     let is_on = || signals().unfolded.get() == Unfolded::ALL;
     view! {
-        <button class="layout-button" data-do="layout" title="Show every panel and control" aria-pressed=text(move |_| pressed(is_on()))
-            on:click=act(move || choose(if untrack(is_on) { Unfolded::default() } else { Unfolded::ALL }))>"Workbench"</button>
+        <button
+            class="layout-button"
+            data-do="layout"
+            title="Show every panel and control"
+            aria-pressed=text(move |_| pressed(is_on()))
+            on:click=act(move || choose(if untrack(is_on) { Unfolded::default() } else { Unfolded::ALL }))
+        >
+            "Workbench"
+        </button>
     }
 }
 

@@ -15,8 +15,14 @@ thread_local! {
 #[component]
 pub(crate) fn TermsButton() -> impl IntoView {
     view! {
-        <button data-do="terms" aria-pressed=text(|_| pressed(are_shown())) title="Show the term of each entry, as the paper does"
-            on:click=act(|| show(!are_shown()))>"Terms"</button>
+        <button
+            data-do="terms"
+            aria-pressed=text(|_| pressed(are_shown()))
+            title="Show the term of each entry, as the paper does"
+            on:click=act(|| show(!are_shown()))
+        >
+            "Terms"
+        </button>
     }
 }
 

@@ -13,8 +13,12 @@ pub(crate) fn dismissible(notice: Notice) -> impl IntoView {
     view! {
         <div class="notice">
             <span>{notice.text.clone()}</span>
-            <button hidden={!notice.offers_reload} on:click=act(builds::reload)>"Reload"</button>
-            <button aria-label="Dismiss" on:click=act(move || send(Command::Dismiss(notice.clone())))>"✕"</button>
+            <button hidden=!notice.offers_reload on:click=act(builds::reload)>
+                "Reload"
+            </button>
+            <button aria-label="Dismiss" on:click=act(move || send(Command::Dismiss(notice.clone())))>
+                "✕"
+            </button>
         </div>
     }
 }

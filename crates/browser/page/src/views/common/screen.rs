@@ -77,17 +77,11 @@ impl Source {
         match self {
             Source::Page => {
                 let model = model();
-                look(&Screen {
-                    cluster: model.shown(),
-                    origin: Origin::Page(&model),
-                });
+                look(&Screen { cluster: model.shown(), origin: Origin::Page(&model) });
             }
-            Source::Side(slide, _) => slide.with(|slide| {
-                look(&Screen {
-                    cluster: &slide.cluster,
-                    origin: Origin::Slide(slide),
-                })
-            }),
+            Source::Side(slide, _) => {
+                slide.with(|slide| look(&Screen { cluster: &slide.cluster, origin: Origin::Slide(slide) }))
+            }
         }
     }
 
@@ -157,9 +151,7 @@ impl Screen<'_> {
     /// Returns the name that a person has typed for a node. It is empty if there is none, or if it only repeats the node's number.
     pub(crate) fn given_name(&self, id: NodeId) -> String {
         let name = self.given_names().get(usize::from(id.0) - 1);
-        name.filter(|name| **name != id.0.to_string())
-            .cloned()
-            .unwrap_or_default()
+        name.filter(|name| **name != id.0.to_string()).cloned().unwrap_or_default()
     }
 
     /// Returns the instant.
@@ -177,8 +169,7 @@ impl Screen<'_> {
 
     /// Reports whether it has *You*. A lesson has a client once there is a queue.
     pub(crate) fn shows_you(&self) -> bool {
-        self.page()
-            .is_none_or(|page| page.can_take_sides() || !page.shows_past() || self.queue().is_some())
+        self.page().is_none_or(|page| page.can_take_sides() || !page.shows_past() || self.queue().is_some())
     }
 
     /// Reports whether it leaves out messages and timers.

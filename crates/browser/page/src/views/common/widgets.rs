@@ -91,10 +91,7 @@ pub(crate) struct Item {
 
 /// Returns an item. `key` must change when its content changes.
 pub(crate) fn item<V: IntoView + 'static>(key: String, view: impl FnOnce() -> V + Send + 'static) -> Item {
-    Item {
-        key,
-        view: Box::new(move || view().into_any()),
-    }
+    Item { key, view: Box::new(move || view().into_any()) }
 }
 
 /// A list that depends on what the recorder has reported.
@@ -119,7 +116,11 @@ pub(crate) fn RequestButton(
     #[prop(into, optional)] title: String,
     does: Request,
 ) -> impl IntoView {
-    view! { <button data-do=name title=title on:click=request(move || does.clone())>{label}</button> }
+    view! {
+        <button data-do=name title=title on:click=request(move || does.clone())>
+            {label}
+        </button>
+    }
 }
 
 /// A node in a list of choices.

@@ -78,8 +78,13 @@ fn future(
     let show = act(move || chosen_cell().get_untracked().map(wanted).into_iter().for_each(run));
     view! {
         <p class="setup-future" hidden=unless(move |it| node(it).is_some())>
-            <span>{words}</span>" "<b data-own-text="">{report_text(move |it| node(it).unwrap_or_default())}</b>" "
-            <button data-do=name hidden=unless(has_run) on:click=show>{label}</button>
+            <span>{words}</span>
+            " "
+            <b data-own-text="">{report_text(move |it| node(it).unwrap_or_default())}</b>
+            " "
+            <button data-do=name hidden=unless(has_run) on:click=show>
+                {label}
+            </button>
         </p>
     }
     .into_any()
@@ -90,27 +95,18 @@ fn numbered(
     count: impl Fn(&LogsReport) -> usize + Send + 'static,
     view: impl Fn(usize) -> AnyView + Copy + Send + 'static,
 ) -> AnyView {
-    list(Box::new(move || {
-        (0..answered(&count))
-            .map(|at| item(at.to_string(), move || view(at)))
-            .collect()
-    }))
+    list(Box::new(move || (0..answered(&count)).map(|at| item(at.to_string(), move || view(at))).collect()))
 }
 
 /// A button that changes the logs. It stays focusable at a limit.
 fn edit_button(label: &'static str, edit: fn(&LogsReport) -> Option<LogEdit>) -> impl IntoView {
-    let is_blocked = move |it: &LogsReport| {
-        edit(it)
-            .and_then(|edit| edit.applied_to(&it.given))
-            .is_none()
-            .to_string()
-    };
-    let click = act(move || {
-        untrack(|| answered(edit))
-            .into_iter()
-            .for_each(|edit| change(LogsCommand::Edit(edit)))
-    });
-    view! { <button aria-disabled=report_text(is_blocked) on:click=click>{label}</button> }
+    let is_blocked = move |it: &LogsReport| edit(it).and_then(|edit| edit.applied_to(&it.given)).is_none().to_string();
+    let click = act(move || untrack(|| answered(edit)).into_iter().for_each(|edit| change(LogsCommand::Edit(edit))));
+    view! {
+        <button aria-disabled=report_text(is_blocked) on:click=click>
+            {label}
+        </button>
+    }
 }
 
 pub(super) fn section() -> AnyView {
@@ -119,24 +115,32 @@ pub(super) fn section() -> AnyView {
         Some(cell) => describe(report, cell),
         None => "Choose an entry to ask about it or to change it.".to_owned(),
     };
-    let has_doomed = |it: &LogsReport| {
-        it.fates
-            .iter()
-            .flatten()
-            .any(|fate| matches!(fate, Fate::Doomed { .. }))
-    };
+    let has_doomed = |it: &LogsReport| it.fates.iter().flatten().any(|fate| matches!(fate, Fate::Doomed { .. }));
     view! {
         <section class="setup-entries">
             <h3>{report_text(heading)}</h3>
-            <p class="hint" hidden=unless(has_doomed)>"A crossed-out entry is doomed. One that is only outlined may still be committed."</p>
+            <p class="hint" hidden=unless(has_doomed)>
+                "A crossed-out entry is doomed. One that is only outlined may still be committed."
+            </p>
             <div class="setup-grid" on:keydown=widgets::on(|event| follow_arrow(&event).unwrap_or_default())>
-                <div aria-hidden="true"><span></span><div>{numbered(longest, |at| view! { <span>{at + 1}</span> }.into_any())}</div></div>
+                <div aria-hidden="true">
+                    <span></span>
+                    <div>{numbered(longest, |at| view! { <span>{at + 1}</span> }.into_any())}</div>
+                </div>
                 {numbered(|report| report.given.nodes.len(), node_row)}
             </div>
             <div class="setup-chosen" role="status">
                 <p>{report_text(explanation)}</p>
-                {future(("commit-entry", "This node has it, and can still become leader:", "Show its commit"), committer, LogsRun::Commit)}
-                {future(("overwrite-entry", "This node lacks it, and can still become leader:", "Show its loss"), overwriter, LogsRun::Overwrite)}
+                {future(
+                    ("commit-entry", "This node has it, and can still become leader:", "Show its commit"),
+                    committer,
+                    LogsRun::Commit,
+                )}
+                {future(
+                    ("overwrite-entry", "This node lacks it, and can still become leader:", "Show its loss"),
+                    overwriter,
+                    LogsRun::Overwrite,
+                )}
             </div>
             <div class="setup-edits">
                 {edit_button("Lower its term", |it| Some(LogEdit::ChangeTerm(chosen(it)?, -1)))}
@@ -152,14 +156,7 @@ pub(super) fn section() -> AnyView {
 
 fn node_row(row: usize) -> AnyView {
     let length = move |report: &LogsReport| report.given.nodes.get(row).map_or(0, |node| node.log.len());
-    let name = report_text(move |report| {
-        report
-            .given
-            .nodes
-            .get(row)
-            .map(|node| node.name.clone())
-            .unwrap_or_default()
-    });
+    let name = report_text(move |report| report.given.nodes.get(row).map(|node| node.name.clone()).unwrap_or_default());
     let is_down = move || answered(|report| report.given.nodes.get(row).is_some_and(|node| node.is_down));
     let toggle = widgets::on(move |_: web_sys::Event| change(LogsCommand::Edit(LogEdit::ToggleDown(row))));
     let append = act(move || {
@@ -172,12 +169,21 @@ fn node_row(row: usize) -> AnyView {
     let id = format!("given-{row}");
     view! {
         <div role="group" aria-labelledby=id.clone()>
-            <span id=id.clone()><b data-own-text="">{name}</b>" "<small>{format!("Node {}", row + 1)}</small></span>
+            <span id=id.clone()>
+                <b data-own-text="">{name}</b>
+                " "
+                <small>{format!("Node {}", row + 1)}</small>
+            </span>
             <div>
                 {numbered(length, move |at| entry(LogCell { row, index: at + 1 }))}
-                <button class="setup-append" aria-label="Append an entry" on:click=append>"+"</button>
+                <button class="setup-append" aria-label="Append an entry" on:click=append>
+                    "+"
+                </button>
             </div>
-            <label><input type="checkbox" prop:checked=is_down on:change=toggle />"has crashed"</label>
+            <label>
+                <input type="checkbox" prop:checked=is_down on:change=toggle />
+                "has crashed"
+            </label>
         </div>
     }
     .into_any()
@@ -190,12 +196,19 @@ fn entry(cell: LogCell) -> AnyView {
     let is_stop =
         move |it: &LogsReport| chosen(it).filter(|it| it.row == cell.row).map_or(1, |it| it.index) == cell.index;
     view! {
-        <button data-cell=format!("{} {}", cell.row, cell.index) data-hue=report_text(move |it| (term(it) % 5).to_string())
-            class:safe=is(|it, cell| fate_of(it, cell) == Some(Fate::Safe)) class:doomed=is(is_doomed)
+        <button
+            data-cell=format!("{} {}", cell.row, cell.index)
+            data-hue=report_text(move |it| (term(it) % 5).to_string())
+            class:safe=is(|it, cell| fate_of(it, cell) == Some(Fate::Safe))
+            class:doomed=is(is_doomed)
             class:culprit=is(|it, cell| it.culprits.contains(&cell))
             tabindex=report_text(move |it| if is_stop(it) { "0" } else { "-1" }.to_owned())
-            aria-label=report_text(move |it| describe(it, cell)) aria-current=report_text(move |it| pressed(chosen(it) == Some(cell)))
-            on:click=act(move || chosen_cell().set(Some(cell)))>{report_text(move |it| term(it).to_string())}</button>
+            aria-label=report_text(move |it| describe(it, cell))
+            aria-current=report_text(move |it| pressed(chosen(it) == Some(cell)))
+            on:click=act(move || chosen_cell().set(Some(cell)))
+        >
+            {report_text(move |it| term(it).to_string())}
+        </button>
     }
     .into_any()
 }
@@ -213,9 +226,7 @@ fn follow_arrow(event: &KeyboardEvent) -> Option<()> {
         _ => return None,
     };
     event.prevent_default();
-    let index = index.min(untrack(|| {
-        answered(|report| Some(report.given.nodes.get(row)?.log.len()))
-    })?);
+    let index = index.min(untrack(|| answered(|report| Some(report.given.nodes.get(row)?.log.len())))?);
     browser::find(&format!("[data-cell='{row} {index}']"))?.focus().ok()?;
     chosen_cell().set(Some(LogCell { row, index }));
     Some(())

@@ -7,22 +7,13 @@ use super::{answered, can_run, report_text, run, unless};
 use crate::views::common::widgets::act;
 
 fn winners(report: &LogsReport) -> String {
-    let winners = report
-        .given
-        .nodes
-        .iter()
-        .zip(&report.candidates)
-        .filter(|(_, it)| it.can_win);
+    let winners = report.given.nodes.iter().zip(&report.candidates).filter(|(_, it)| it.can_win);
     Vec::from_iter(winners.map(|(node, _)| node.name.as_str())).join(", ")
 }
 
 pub(super) fn section() -> AnyView {
     let heading = |report: &LogsReport| {
-        let heading = if winners(report).is_empty() {
-            "No node can be elected now."
-        } else {
-            "Can be elected now:"
-        };
+        let heading = if winners(report).is_empty() { "No node can be elected now." } else { "Can be elected now:" };
         heading.to_owned()
     };
     let key = |report: &LogsReport| {
@@ -33,9 +24,15 @@ pub(super) fn section() -> AnyView {
     };
     view! {
         <section class="setup-votes" hidden=unless(|report| !report.candidates.is_empty())>
-            <h3><span>{report_text(heading)}</span>" "<span data-own-text="">{report_text(winners)}</span></h3>
+            <h3>
+                <span>{report_text(heading)}</span>
+                " "
+                <span data-own-text="">{report_text(winners)}</span>
+            </h3>
             <p class="hint">{report_text(key)}</p>
-            <div tabindex="0" role="group" aria-label="Who would vote for whom">{|| answered(|report| Some(table(report)))}</div>
+            <div tabindex="0" role="group" aria-label="Who would vote for whom">
+                {|| answered(|report| Some(table(report)))}
+            </div>
         </section>
     }
     .into_any()
@@ -44,27 +41,33 @@ pub(super) fn section() -> AnyView {
 fn table(report: &LogsReport) -> AnyView {
     let names = || report.given.nodes.iter().map(|node| node.name.clone());
     let voters = names()
-        .map(|name| view! { <th scope="col" data-own-text="">{name}</th> })
+        .map(|name| {
+            view! {
+                <th scope="col" data-own-text="">
+                    {name}
+                </th>
+            }
+        })
         .collect_view();
-    let standing = names()
-        .zip(&report.candidates)
-        .enumerate()
-        .filter(|(_, (_, it))| !it.ballots.is_empty());
-    let rows = standing
-        .map(|(row, (name, it))| candidate(row, name, it.clone()))
-        .collect_view();
-    view! { <table><thead><tr><td></td><th scope="col">"Votes"</th>{voters}<td></td></tr></thead><tbody>{rows}</tbody></table> }.into_any()
+    let standing = names().zip(&report.candidates).enumerate().filter(|(_, (_, it))| !it.ballots.is_empty());
+    let rows = standing.map(|(row, (name, it))| candidate(row, name, it.clone())).collect_view();
+    view! {
+        <table>
+            <thead>
+                <tr>
+                    <td></td>
+                    <th scope="col">"Votes"</th>
+                    {voters}
+                    <td></td>
+                </tr>
+            </thead>
+            <tbody>{rows}</tbody>
+        </table>
+    }
+    .into_any()
 }
 
-fn candidate(
-    row: usize,
-    name: String,
-    Candidacy {
-        ballots,
-        votes,
-        can_win,
-    }: Candidacy,
-) -> AnyView {
+fn candidate(row: usize, name: String, Candidacy { ballots, votes, can_win }: Candidacy) -> AnyView {
     let ballots = ballots.into_iter().map(|(ballot, why)| {
         let (class, answer) = match ballot {
             Ballot::Yes => ("ok", "Yes"),
@@ -72,14 +75,30 @@ fn candidate(
             Ballot::No => ("warn", "No"),
             Ballot::Silent => ("", "–"),
         };
-        view! { <td><b class=class>{answer}</b>" "<small>{why}</small></td> }
+        view! {
+            <td>
+                <b class=class>{answer}</b>
+                " "
+                <small>{why}</small>
+            </td>
+        }
     });
     view! {
         <tr class:wins=can_win>
-            <th scope="row" data-own-text="">{name}</th>
-            <td><b>{votes}</b>" "<small>{if can_win { "enough" } else { "too few" }}</small></td>
+            <th scope="row" data-own-text="">
+                {name}
+            </th>
+            <td>
+                <b>{votes}</b>
+                " "
+                <small>{if can_win { "enough" } else { "too few" }}</small>
+            </td>
             {ballots.collect_view()}
-            <td><button disabled=unless(can_run) on:click=act(move || run(LogsRun::Start(Some(row))))>"Start its election"</button></td>
+            <td>
+                <button disabled=unless(can_run) on:click=act(move || run(LogsRun::Start(Some(row))))>
+                    "Start its election"
+                </button>
+            </td>
         </tr>
     }
     .into_any()

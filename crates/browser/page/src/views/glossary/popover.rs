@@ -65,12 +65,7 @@ pub(crate) fn WordPopover() -> impl IntoView {
     let content = || {
         let (spot, input) = SHOWN.with(|shown| shown.get())?;
         let glossary = glossary();
-        let words: Vec<AnyView> = spot
-            .keys
-            .split(' ')
-            .filter_map(|key| glossary.word(key))
-            .map(definition)
-            .collect();
+        let words: Vec<AnyView> = spot.keys.split(' ').filter_map(|key| glossary.word(key)).map(definition).collect();
         // Only then does the popover have its size.
         browser::next_frame(place);
         Some(view! {
@@ -79,7 +74,11 @@ pub(crate) fn WordPopover() -> impl IntoView {
             {(input == Input::Keyboard).then(|| view! { <p class="keys">"F2: next word · Esc: close"</p> })}
         })
     };
-    view! { <div id=ID popover="manual" role="tooltip" on:click=act(close)>{content}</div> }
+    view! {
+        <div id=ID popover="manual" role="tooltip" on:click=act(close)>
+            {content}
+        </div>
+    }
 }
 
 fn shown() -> Option<(Spot, Input)> {
@@ -148,11 +147,7 @@ fn pressed(event: PointerEvent) {
 fn released(event: PointerEvent) {
     let (x, y) = position(&event);
     if is_near(PRESSED.take(), &event) {
-        let input = if event.pointer_type() == "mouse" {
-            Input::Mouse
-        } else {
-            Input::Finger
-        };
+        let input = if event.pointer_type() == "mouse" { Input::Mouse } else { Input::Finger };
         POINTED.set(Some((x, y, input)));
         look_again();
     }
@@ -161,10 +156,7 @@ fn released(event: PointerEvent) {
 /// Explains the place where the pointer rests or has tapped. A picture calls this when it learns late what is there.
 pub(crate) fn look_again() {
     if let Some((x, y, input)) = POINTED.get() {
-        show(
-            spots::at(x, y, if input == Input::Finger { FINGER_PX } else { 1.0 }),
-            input,
-        );
+        show(spots::at(x, y, if input == Input::Finger { FINGER_PX } else { 1.0 }), input);
     }
 }
 
@@ -212,10 +204,7 @@ fn step(is_back: bool) {
     if is_back {
         spots.reverse();
     }
-    let next = spots
-        .iter()
-        .position(|spot| Some(&spot.keys) == current.as_ref())
-        .map_or(0, |position| position + 1);
+    let next = spots.iter().position(|spot| Some(&spot.keys) == current.as_ref()).map_or(0, |position| position + 1);
     let Some(spot) = spots.get(next).or(spots.first()) else {
         return;
     };

@@ -60,30 +60,17 @@ pub(super) fn around(element: &Element, selector: &str) -> Option<Element> {
 pub(super) fn at(x: f64, y: f64, reach: f64) -> Option<Spot> {
     let target = browser::document().element_from_point(x as f32, y as f32)?;
     let mark = PICTURES.with_borrow(|pictures| {
-        pictures
-            .iter()
-            .find_map(|(selector, find)| find(&around(&target, selector)?.get_bounding_client_rect(), x, y))
+        pictures.iter().find_map(|(selector, find)| find(&around(&target, selector)?.get_bounding_client_rect(), x, y))
     });
     mark.or_else(|| marked(&around(&target, "[data-word]")?)).or_else(|| {
-        if around(&target, CONTROLS)
-            .or_else(|| around(&target, ".definition dt"))
-            .is_some()
-        {
+        if around(&target, CONTROLS).or_else(|| around(&target, ".definition dt")).is_some() {
             return None;
         }
         // The texts on the ring let the pointer through.
         let mut holders = browser::find_all(&target, ":scope > .seat > * > :is(b, span)");
         holders.push(target.clone());
-        let away = |area: &DomRect| {
-            (area.left() - x)
-                .max(x - area.right())
-                .max(area.top() - y)
-                .max(y - area.bottom())
-        };
-        let near = holders
-            .iter()
-            .flat_map(words_of)
-            .filter(|(_, area)| away(area) <= reach);
+        let away = |area: &DomRect| (area.left() - x).max(x - area.right()).max(area.top() - y).max(y - area.bottom());
+        let near = holders.iter().flat_map(words_of).filter(|(_, area)| away(area) <= reach);
         let (key, area) = near.min_by(|one, other| away(&one.1).total_cmp(&away(&other.1)))?;
         Some(Spot::beside(&key, &area))
     })
@@ -91,10 +78,7 @@ pub(super) fn at(x: f64, y: f64, reach: f64) -> Option<Spot> {
 
 /// Returns the spot of an element that names its keys.
 pub(super) fn marked(element: &Element) -> Option<Spot> {
-    let mut spot = Spot::beside(
-        &element.get_attribute("data-word")?,
-        &element.get_bounding_client_rect(),
-    );
+    let mut spot = Spot::beside(&element.get_attribute("data-word")?, &element.get_bounding_client_rect());
     if let Some(ring) = around(element, ".ring-stage") {
         // In the lower half, the explanation stands above its word, so that it never covers the sentence.
         let area = ring.get_bounding_client_rect();
@@ -117,9 +101,7 @@ pub(super) fn within(panel: &Element) -> Vec<Spot> {
         if area.width() <= 1.0 || area.bottom() < frame.top() || area.top() > frame.bottom() {
             continue;
         }
-        let named = ["data-word", "data-marks"]
-            .map(|name| element.get_attribute(name).unwrap_or_default())
-            .join(" ");
+        let named = ["data-word", "data-marks"].map(|name| element.get_attribute(name).unwrap_or_default()).join(" ");
         let named = named.split_whitespace().map(|key| (key.to_owned(), area.clone()));
         for (key, area) in named.chain(words_of(&element)) {
             if spots.iter().all(|spot| spot.keys != key) {

@@ -22,10 +22,7 @@ pub(super) fn body(id: NodeId, index: LogIndex) -> AnyView {
         signals().changes.track();
         let cluster = model.shown();
         let node = cluster.node(id)?;
-        let claims = node
-            .entry(index)
-            .map(|_| entry::claims(cluster, node, index))
-            .unwrap_or_default();
+        let claims = node.entry(index).map(|_| entry::claims(cluster, node, index)).unwrap_or_default();
         Some((
             entry::about(node, index),
             claims.iter().map(ToString::to_string).collect::<Vec<_>>(),
@@ -47,12 +44,7 @@ pub(super) fn commit(selected: Option<LogCell>) -> AnyView {
         let model = model();
         signals().version.track();
         let now = model.shown_at();
-        let is_violated = model
-            .panel()
-            .verdict
-            .violation
-            .as_ref()
-            .is_some_and(|first| first.at <= now);
+        let is_violated = model.panel().verdict.violation.as_ref().is_some_and(|first| first.at <= now);
         commit::why(model.shown(), now, selected).map(|why| if is_violated { why.after_violation() } else { why })
     });
     (move || current(shown).map(|mut why| {
@@ -80,13 +72,22 @@ fn copies(all: &[(NodeId, Copy)], kind: Copy, selected: Option<LogCell>) -> Opti
         Copy::Down => ("down", "crashed"),
     };
     let node = |&(id, _): &(NodeId, Copy)| {
-        let question = selected.map_or(why::of_state(id), |(_, index)| {
-            why::of_node(&format!("entry {index}"), Some(id))
-        });
-        view! { <button class=class aria-label=id.to_string() title="Why?" data-why=question>{id.0.to_string()}</button> }
+        let question =
+            selected.map_or(why::of_state(id), |(_, index)| why::of_node(&format!("entry {index}"), Some(id)));
+        view! {
+            <button class=class aria-label=id.to_string() title="Why?" data-why=question>
+                {id.0.to_string()}
+            </button>
+        }
     };
     let nodes: Vec<_> = all.iter().filter(|(_, copy)| *copy == kind).map(node).collect();
-    (!nodes.is_empty()).then(|| view! { <dt data-word=words::copy(kind)>{name}</dt><dd>{nodes}</dd> }.into_any())
+    (!nodes.is_empty()).then(|| {
+        view! {
+            <dt data-word=words::copy(kind)>{name}</dt>
+            <dd>{nodes}</dd>
+        }
+        .into_any()
+    })
 }
 
 /// Returns the buttons that lead to the neighbours of the selected entry, and the one that asks about it.
@@ -98,17 +99,31 @@ pub(super) fn actions() -> AnyView {
                 send(Command::Select(Selection::Entry(id, index)));
             }
         });
-        view! { <button aria-label=name title=name aria-disabled=text(move |model| neighbour(model, by).is_none().to_string()) on:click=go>{sign}</button> }
+        view! {
+            <button
+                aria-label=name
+                title=name
+                aria-disabled=text(move |model| neighbour(model, by).is_none().to_string())
+                on:click=go
+            >
+                {sign}
+            </button>
+        }
     };
     let question = text(|model| match signals().selected.get() {
-        Selection::Entry(id, index) => model
-            .shown()
-            .node(id)
-            .map(|node| why::of_entry(node, index))
-            .unwrap_or_default(),
+        Selection::Entry(id, index) => {
+            model.shown().node(id).map(|node| why::of_entry(node, index)).unwrap_or_default()
+        }
         _ => String::new(),
     });
-    view! { {step(-1, "Previous entry", "‹")}{step(1, "Next entry", "›")}<button data-do="why-entry" data-why=question>"Why?"</button> }.into_any()
+    view! {
+        {step(-1, "Previous entry", "‹")}
+        {step(1, "Next entry", "›")}
+        <button data-do="why-entry" data-why=question>
+            "Why?"
+        </button>
+    }
+    .into_any()
 }
 
 /// Returns the entry so far after the selected one. A snapshot counts as one entry.
@@ -118,7 +133,5 @@ fn neighbour(model: &Model, by: i64) -> Option<LogCell> {
     };
     let (cluster, index) = (model.shown(), LogIndex(index.0.checked_add_signed(by)?));
     let node = cluster.node(id)?;
-    (node.snapshot_index.max(LogIndex(1))..=node.last_index())
-        .contains(&index)
-        .then_some((id, index))
+    (node.snapshot_index.max(LogIndex(1))..=node.last_index()).contains(&index).then_some((id, index))
 }

@@ -36,11 +36,7 @@ pub(crate) fn InstantPanel() -> impl IntoView {
         let model = model();
         signals().version.track();
         let cluster = model.shown();
-        cluster
-            .moment
-            .as_ref()
-            .map(|moment| moment.note.clone())
-            .unwrap_or_default()
+        cluster.moment.as_ref().map(|moment| moment.note.clone()).unwrap_or_default()
     });
     view! {
         {panel_list(|panel| panel.comparison.clone().map(comparison).into_iter().collect())}
@@ -50,12 +46,27 @@ pub(crate) fn InstantPanel() -> impl IntoView {
             <h4>"This instant"</h4>
             {field::line(note, "note", "Note at this instant", pinned, Request::Note)}
             {field::line(name, "name", "Name of this run", run_name, Request::Rename)}
-            <button data-do="go-live" disabled=flag(are_processes) title=text(|model| if are_processes(model) {
-                "Server processes cannot be rolled back. To start a branch from here, act on a node.".to_owned()
-            } else {
-                "Let real Workers continue from this instant. The page asks first.".to_owned()
-            }) on:click=request(|| Request::Ask(ConfirmableAction::GoLive))>"Go on live from here"</button>
-            <button data-do="add-step" title="Write a lesson about this run" on:click=widgets::act(own_lessons::add_step)>"Add a step"</button>
+            <button
+                data-do="go-live"
+                disabled=flag(are_processes)
+                title=text(|model| {
+                    if are_processes(model) {
+                        "Server processes cannot be rolled back. To start a branch from here, act on a node.".to_owned()
+                    } else {
+                        "Let real Workers continue from this instant. The page asks first.".to_owned()
+                    }
+                })
+                on:click=request(|| Request::Ask(ConfirmableAction::GoLive))
+            >
+                "Go on live from here"
+            </button>
+            <button
+                data-do="add-step"
+                title="Write a lesson about this run"
+                on:click=widgets::act(own_lessons::add_step)
+            >
+                "Add a step"
+            </button>
         </div>
         <Notes />
     }
@@ -110,12 +121,17 @@ fn Messages() -> impl IntoView {
                 let messages = panel.on_the_way.iter().flat_map(|all| &all.messages);
                 messages.map(|(to, arriving)| message(*to, *arriving)).collect()
             })}
-            <span class="now" hidden=panel_flag(move |panel| counted(panel).is_empty())>{panel_text(counted)}</span>
+            <span class="now" hidden=panel_flag(move |panel| counted(panel).is_empty())>
+                {panel_text(counted)}
+            </span>
             <select data-say="fire" aria-label="Fire a timer" prop:value="" on:change=fire>
                 <option value="">"fire the timer of…"</option>
                 {panel_list(|panel| panel.timeline.members.iter().copied().map(widgets::node_option).collect())}
             </select>
-            <p class="hint" hidden=flag(|model| !model.options().features.pre_vote && !model.options().features.check_quorum)>
+            <p
+                class="hint"
+                hidden=flag(|model| !model.options().features.pre_vote && !model.options().features.check_quorum)
+            >
                 "A fired timer elects nobody while the other nodes hear a leader: they refuse their votes. To change the leader, choose Make leader on the card of a node."
             </p>
         </div>
@@ -136,9 +152,7 @@ pub(crate) fn held_operations(panel: &Panel) -> impl Iterator<Item = Operation> 
 /// Returns the selected message and its receiver, if it is still in flight.
 pub(crate) fn grabbed(panel: &Panel) -> Option<&(NodeId, Arriving)> {
     let all = panel.on_the_way.as_ref()?;
-    all.messages
-        .iter()
-        .find(|(_, arriving)| Some(arriving.message) == all.grabbed)
+    all.messages.iter().find(|(_, arriving)| Some(arriving.message) == all.grabbed)
 }
 
 fn name_of(arriving: &Arriving) -> String {
@@ -150,18 +164,22 @@ fn name_of(arriving: &Arriving) -> String {
 
 fn message(to: NodeId, arriving: Arriving) -> widgets::Item {
     let id = arriving.message;
-    let held = if arriving.arrives == Instant::NEVER {
-        " (held)"
-    } else {
-        ""
-    };
+    let held = if arriving.arrives == Instant::NEVER { " (held)" } else { "" };
     let label = format!("{} → {} {}{held}", id.from.0, to.0, name_of(&arriving));
     let name = format!("grab {} {} {} {}", to.0, id.from.0, id.boot, id.number);
     let is_grabbed = move |panel: &Panel| panel.on_the_way.as_ref().is_some_and(|all| all.grabbed == Some(id));
     item(format!("{name} {label}"), move || {
         view! {
-            <button data-do=name aria-pressed=panel_text(move |panel| pressed(is_grabbed(panel)))
-                title=format!("{} → {to}: {}", id.from, arriving.summary) on:click=widgets::act(move || asking::open_card(Selection::Message((&Flight::to(to, &arriving)).into())))>{label}</button>
+            <button
+                data-do=name
+                aria-pressed=panel_text(move |panel| pressed(is_grabbed(panel)))
+                title=format!("{} → {to}: {}", id.from, arriving.summary)
+                on:click=widgets::act(move || asking::open_card(
+                    Selection::Message((&Flight::to(to, &arriving)).into()),
+                ))
+            >
+                {label}
+            </button>
         }
     })
 }
@@ -174,7 +192,9 @@ fn Changed() -> impl IntoView {
             <h4>"Changed "<small>"since the instant shown before"</small></h4>
             {panel_list(|panel| {
                 let changes = panel.changed.iter().cloned().enumerate();
-                changes.map(|(position, text)| item(format!("{position} {text}"), move || view! { <span>{text}</span> })).collect()
+                changes
+                    .map(|(position, text)| item(format!("{position} {text}"), move || view! { <span>{text}</span> }))
+                    .collect()
             })}
         </div>
     }
@@ -182,29 +202,62 @@ fn Changed() -> impl IntoView {
 
 /// The comparison of two runs.
 fn comparison(comparison: Comparison) -> widgets::Item {
-    let Comparison {
-        run,
-        name,
-        at,
-        rows,
-        outcome,
-    } = comparison;
+    let Comparison { run, name, at, rows, outcome } = comparison;
     item(format!("{} {name} {} {rows:?}", run.0, at.0), move || {
         let is_same = rows.is_empty();
         view! {
-            <div class="comparison" role="region" aria-label="Comparison">{outcome.map(|outcome| view! { <p><b>{outcome}</b></p> })}<table>
-                <caption>
-                    {format!("At {:.3} s ", seconds(at))}
-                    <RequestButton name="compare".to_owned() label="×" title="Close the comparison" does=Request::Compare(None) />
-                </caption>
-                <thead><tr><th>"node"</th><th>"value"</th><th>"here"</th><th>{name}</th></tr></thead>
-                <tbody>
-                    {is_same.then(|| view! { <tr><td colspan="4">"no difference at this instant"</td></tr> })}
-                    {rows.into_iter().map(|(node, what, here, there)| view! {
-                        <tr><td>{node.to_string()}</td><td>{what}</td><td>{here}</td><td>{there}</td></tr>
-                    }).collect_view()}
-                </tbody>
-            </table></div>
+            <div class="comparison" role="region" aria-label="Comparison">
+                {outcome
+                    .map(|outcome| {
+                        view! {
+                            <p>
+                                <b>{outcome}</b>
+                            </p>
+                        }
+                    })}
+                <table>
+                    <caption>
+                        {format!("At {:.3} s ", seconds(at))}
+                        <RequestButton
+                            name="compare".to_owned()
+                            label="×"
+                            title="Close the comparison"
+                            does=Request::Compare(None)
+                        />
+                    </caption>
+                    <thead>
+                        <tr>
+                            <th>"node"</th>
+                            <th>"value"</th>
+                            <th>"here"</th>
+                            <th>{name}</th>
+                        </tr>
+                    </thead>
+                    <tbody>
+                        {is_same
+                            .then(|| {
+                                view! {
+                                    <tr>
+                                        <td colspan="4">"no difference at this instant"</td>
+                                    </tr>
+                                }
+                            })}
+                        {rows
+                            .into_iter()
+                            .map(|(node, what, here, there)| {
+                                view! {
+                                    <tr>
+                                        <td>{node.to_string()}</td>
+                                        <td>{what}</td>
+                                        <td>{here}</td>
+                                        <td>{there}</td>
+                                    </tr>
+                                }
+                            })
+                            .collect_view()}
+                    </tbody>
+                </table>
+            </div>
         }
     })
 }
@@ -213,18 +266,34 @@ fn comparison(comparison: Comparison) -> widgets::Item {
 #[component]
 fn Notes() -> impl IntoView {
     view! {
-        <div class="notes" role="group" aria-label="Notes"
-            hidden=panel_flag(|panel| panel.shown().is_none_or(|run| run.notes.is_empty()))>
+        <div
+            class="notes"
+            role="group"
+            aria-label="Notes"
+            hidden=panel_flag(|panel| panel.shown().is_none_or(|run| run.notes.is_empty()))
+        >
             {panel_list(|panel| {
                 let notes = panel.shown().map(|run| run.notes.clone()).unwrap_or_default();
-                notes.into_iter().map(|(at, note)| {
-                    let label = format!("{:.3} s: {note}", at.0 as f64 / 1e6);
-                    item(format!("{} {note}", at.0), move || view! {
-                        <button data-do=format!("at {}", at.0) title="Show this instant" on:click=request(move || Request::LookAt(Some(at)))>
-                            <span data-own-text="">{label}</span>
-                        </button>
+                notes
+                    .into_iter()
+                    .map(|(at, note)| {
+                        let label = format!("{:.3} s: {note}", at.0 as f64 / 1e6);
+                        item(
+                            format!("{} {note}", at.0),
+                            move || {
+                                view! {
+                                    <button
+                                        data-do=format!("at {}", at.0)
+                                        title="Show this instant"
+                                        on:click=request(move || Request::LookAt(Some(at)))
+                                    >
+                                        <span data-own-text="">{label}</span>
+                                    </button>
+                                }
+                            },
+                        )
                     })
-                }).collect()
+                    .collect()
             })}
         </div>
     }

@@ -13,21 +13,9 @@ use crate::state::stage::halves::LinkChange;
 use crate::views::common::field;
 use crate::views::common::widgets::{act, current, flag, text};
 
-const DELAY: Range = Range {
-    label: "Delay",
-    unit: "ms",
-    least: 0.0,
-    most: 10_000.0,
-    whole: true,
-};
+const DELAY: Range = Range { label: "Delay", unit: "ms", least: 0.0, most: 10_000.0, whole: true };
 /// A link that loses everything is cut, and the ring shows it so.
-const LOSS: Range = Range {
-    label: "Loss",
-    unit: "%",
-    least: 0.0,
-    most: 90.0,
-    whole: true,
-};
+const LOSS: Range = Range { label: "Loss", unit: "%", least: 0.0, most: 90.0, whole: true };
 
 pub(super) fn body(one: NodeId, other: NodeId) -> AnyView {
     let hint = text(|model| {
@@ -38,8 +26,13 @@ pub(super) fn body(one: NodeId, other: NodeId) -> AnyView {
         }
         .to_owned()
     });
-    view! { <div class="directions">{direction(one, other)}{direction(other, one)}</div><p><small>{hint}</small></p> }
-        .into_any()
+    view! {
+        <div class="directions">{direction(one, other)}{direction(other, one)}</div>
+        <p>
+            <small>{hint}</small>
+        </p>
+    }
+    .into_any()
 }
 
 fn direction(from: NodeId, to: NodeId) -> AnyView {
@@ -56,12 +49,7 @@ fn direction(from: NodeId, to: NodeId) -> AnyView {
     let known = move || current(values).unwrap_or_default();
     let tune = move |(delay_ms, loss_percent): (f64, f64)| {
         let (delay_ms, loss_percent) = (delay_ms as u64, loss_percent as u64);
-        send(Command::TuneLink {
-            from,
-            to,
-            delay_ms,
-            loss_percent,
-        });
+        send(Command::TuneLink { from, to, delay_ms, loss_percent });
     };
     let toggle = act(move || {
         let (there, back) = (is_cut(&model()), model().shown().is_cut(to, from));
@@ -77,9 +65,15 @@ fn direction(from: NodeId, to: NodeId) -> AnyView {
         <div class=either("direction", "direction is-cut") role="group" aria-label=name() data-from=from.0.to_string()>
             <h4>{name()}</h4>
             <p>{text(move |model| state(model).to_owned())}</p>
-            <button data-do="cut-direction" disabled=flag(is_forbidden) on:click=toggle>{either("Cut this direction", "Repair this direction")}</button>
+            <button data-do="cut-direction" disabled=flag(is_forbidden) on:click=toggle>
+                {either("Cut this direction", "Repair this direction")}
+            </button>
             <fieldset disabled=flag(|model| !model.can_tune_links()) hidden=flag(move |_| current(values).is_none())>
-                {field::number(DELAY, Box::new(move || known().0), Box::new(move |delay| tune((delay, untrack(known).1))))}
+                {field::number(
+                    DELAY,
+                    Box::new(move || known().0),
+                    Box::new(move |delay| tune((delay, untrack(known).1))),
+                )}
                 {field::number(LOSS, Box::new(move || known().1), Box::new(move |loss| tune((untrack(known).0, loss))))}
             </fieldset>
         </div>
@@ -93,33 +87,22 @@ pub(super) fn actions(one: NodeId, other: NodeId) -> AnyView {
         let cuts = is_whole(&model());
         change(one, other, cuts, cuts);
     });
-    let label = text(move |model| {
-        if is_whole(model) {
-            "Cut both directions"
-        } else {
-            "Repair the link"
-        }
-        .to_owned()
-    });
-    view! { <button data-do="cut-link" disabled=flag(is_forbidden) on:click=toggle>{label}</button> }.into_any()
+    let label = text(move |model| if is_whole(model) { "Cut both directions" } else { "Repair the link" }.to_owned());
+    view! {
+        <button data-do="cut-link" disabled=flag(is_forbidden) on:click=toggle>
+            {label}
+        </button>
+    }
+    .into_any()
 }
 
 /// Reports whether the shown challenge refuses changes of links.
 fn is_forbidden(model: &Model) -> bool {
-    let task = model
-        .lesson()
-        .as_ref()
-        .filter(|view| !view.is_elsewhere)
-        .and_then(|view| view.task.as_ref());
+    let task = model.lesson().as_ref().filter(|view| !view.is_elsewhere).and_then(|view| view.task.as_ref());
     (task.and_then(|task| task.score.as_ref())).is_some_and(|score| !score.allowed.contains(&Permission::Links))
 }
 
 fn change(one: NodeId, other: NodeId, cuts_there: bool, cuts_back: bool) {
     parts::return_to_stage();
-    send(Command::ChangeLinks(vec![LinkChange {
-        one,
-        other,
-        cuts_there,
-        cuts_back,
-    }]));
+    send(Command::ChangeLinks(vec![LinkChange { one, other, cuts_there, cuts_back }]));
 }

@@ -15,18 +15,9 @@ use crate::views::common::widgets::{act, current, item, panel_list, text};
 
 pub(super) fn body(sent: SentMessage) -> AnyView {
     let (card, refusal) = follow(sent);
-    let fields = Memo::new(move |_| {
-        current(card)
-            .as_ref()
-            .map(|card| card.fields.clone())
-            .unwrap_or_default()
-    });
+    let fields = Memo::new(move |_| current(card).as_ref().map(|card| card.fields.clone()).unwrap_or_default());
     Effect::new(move || {
-        let first = fields
-            .read()
-            .iter()
-            .map(|field| field.cells.clone())
-            .find(|cells| !cells.is_empty());
+        let first = fields.read().iter().map(|field| field.cells.clone()).find(|cells| !cells.is_empty());
         untrack(|| parts::light(first.unwrap_or_default()));
     });
     let effects = move || {
@@ -39,36 +30,32 @@ pub(super) fn body(sent: SentMessage) -> AnyView {
         })
     };
     view! {
-        <p class="answer-refusal" role="status">{text(move |_| current(refusal))}</p>
-        <p><small>{text(move |_| current(card).as_ref().map(|card| card.source.to_string()).unwrap_or_default())}</small></p>
-        {parts::fields(fields)}{effects}
+        <p class="answer-refusal" role="status">
+            {text(move |_| current(refusal))}
+        </p>
+        <p>
+            <small>
+                {text(move |_| current(card).as_ref().map(|card| card.source.to_string()).unwrap_or_default())}
+            </small>
+        </p>
+        {parts::fields(fields)}
+        {effects}
     }
     .into_any()
 }
 
 /// Returns the card of a message, or why it has none. It is fetched again when the nodes change, with one request at a time.
 fn follow(sent: SentMessage) -> (RwSignal<Option<MessageCard>>, RwSignal<String>) {
-    let (card, refusal, is_asking) = (
-        RwSignal::new(None::<MessageCard>),
-        RwSignal::new(String::new()),
-        RwSignal::new(false),
-    );
+    let (card, refusal, is_asking) =
+        (RwSignal::new(None::<MessageCard>), RwSignal::new(String::new()), RwSignal::new(false));
     let state = Memo::new(move |_| {
         let model = model();
         signals().version.track();
         signals().panel.track();
         // While the present runs, only the arrival changes the card.
-        let is_flying = model
-            .shown()
-            .flights
-            .arriving(model.shown_at())
-            .any(|flight| flight.id == sent.id);
+        let is_flying = model.shown().flights.arriving(model.shown_at()).any(|flight| flight.id == sent.id);
         let at = (model.shows_past() || model.is_time_stopped()).then(|| model.shown_at());
-        let receiver = model
-            .shown()
-            .node(sent.to)
-            .filter(|_| is_flying)
-            .map(|node| (node.label(), node.last_index()));
+        let receiver = model.shown().node(sent.to).filter(|_| is_flying).map(|node| (node.label(), node.last_index()));
         (model.shown_run(), at, receiver, grabbed(model.panel()).copied())
     });
     Effect::new(move |asked: Option<Option<_>>| {
@@ -100,7 +87,11 @@ pub(super) fn actions() -> AnyView {
                     send(Request::AlterMessage(action));
                     parts::return_to_stage();
                 });
-                view! { <button data-do=name on:click=press>{label}</button> }
+                view! {
+                    <button data-do=name on:click=press>
+                        {label}
+                    </button>
+                }
             })
         };
         held_operations(panel).map(button).collect()

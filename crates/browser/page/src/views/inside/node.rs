@@ -27,11 +27,7 @@ fn follow<T: Default + PartialEq + Send + Sync + 'static>(
     Memo::new(move |_| {
         let model = model();
         signals().version.track();
-        model
-            .shown()
-            .node(id)
-            .and_then(|node| Some(look(&model, node, node.status.as_ref()?)))
-            .unwrap_or_default()
+        model.shown().node(id).and_then(|node| Some(look(&model, node, node.status.as_ref()?))).unwrap_or_default()
     })
 }
 
@@ -39,22 +35,10 @@ pub(super) fn body(id: NodeId) -> AnyView {
     let says = move |say: fn(&Model, &Node) -> String| {
         text(move |model| model.shown().node(id).map(|node| say(model, node)).unwrap_or_default())
     };
-    let failure = says(|_, node| {
-        if let RunState::Failed(why) = &node.power {
-            why.clone()
-        } else {
-            String::new()
-        }
-    });
+    let failure = says(|_, node| if let RunState::Failed(why) = &node.power { why.clone() } else { String::new() });
     let kept = says(|model, node| Keeping::of(model.shown(), node).text().to_owned());
-    let lost = says(|_, node| {
-        if node.is_up() {
-            "a crash erases it"
-        } else {
-            "gone: the node does not run"
-        }
-        .to_owned()
-    });
+    let lost =
+        says(|_, node| if node.is_up() { "a crash erases it" } else { "gone: the node does not run" }.to_owned());
     let leads = follow(id, |_, node, _| node.role() == Some(Role::Leader));
     let (details, ballots) = (
         follow(id, |_, node, status| {
@@ -65,16 +49,22 @@ pub(super) fn body(id: NodeId) -> AnyView {
     );
     view! {
         <p class="bad">{failure}</p>
-        <div class="durable"><h4>"Disk "<small>{kept}</small></h4>{parts::fields(follow(id, |_, node, status| on_disk(node, status)))}</div>
+        <div class="durable">
+            <h4>"Disk "<small>{kept}</small></h4>
+            {parts::fields(follow(id, |_, node, status| on_disk(node, status)))}
+        </div>
         <div class="volatile">
-            <h4>"Memory "<small>{lost}</small></h4>{parts::fields(follow(id, |model, node, status| in_memory(node, status, model.shown_at())))}
+            <h4>"Memory "<small>{lost}</small></h4>
+            {parts::fields(follow(id, |model, node, status| in_memory(node, status, model.shown_at())))}
             {move || current(leads).then(|| followers(id))}
         </div>
         {move || election(current(ballots))}
         {move || current(leads).then(|| losers(id))}
         <h4>"Details"</h4>
         <dl class="node-details">{list(Box::new(move || current(details).into_iter().map(detail).collect()))}</dl>
-        <p><small>{says(|_, node| node.recovery.as_ref().map(recovered).unwrap_or_default())}</small></p>
+        <p>
+            <small>{says(|_, node| node.recovery.as_ref().map(recovered).unwrap_or_default())}</small>
+        </p>
         {move || current(leads).then(|| entry::commit(None))}
     }
     .into_any()
@@ -83,12 +73,18 @@ pub(super) fn body(id: NodeId) -> AnyView {
 fn detail((name, value, question): (&'static str, String, Option<String>)) -> Item {
     item(format!("{name} {value} {question:?}"), move || {
         let value = match question {
-            Some(question) => {
-                view! { <button class="value" title="Why?" data-why=question>{value}</button> }.into_any()
+            Some(question) => view! {
+                <button class="value" title="Why?" data-why=question>
+                    {value}
+                </button>
             }
+            .into_any(),
             None => value.into_any(),
         };
-        view! { <dt>{name}</dt><dd>{value}</dd> }
+        view! {
+            <dt>{name}</dt>
+            <dd>{value}</dd>
+        }
     })
 }
 
@@ -104,7 +100,12 @@ fn followers(leader: NodeId) -> AnyView {
             view! {
                 <tr>
                     <th>{id.to_string()}</th>
-                    <td>{parts::value(says(|it| it.next_index.to_string()), Box::new(move || why::of_next_index(Some(leader), id)))}</td>
+                    <td>
+                        {parts::value(
+                            says(|it| it.next_index.to_string()),
+                            Box::new(move || why::of_next_index(Some(leader), id)),
+                        )}
+                    </td>
                     <td>{parts::value(says(|it| it.match_index.to_string()), of_match)}</td>
                     <td>{says(|it| it.inflight_bytes.to_string())}</td>
                 </tr>
@@ -113,10 +114,21 @@ fn followers(leader: NodeId) -> AnyView {
     };
     view! {
         <table class="followers">
-            <tr><th>"follower"</th><th data-word="next"><code>"nextIndex"</code></th><th data-word="match"><code>"matchIndex"</code></th><th>"bytes in flight"</th></tr>
+            <tr>
+                <th>"follower"</th>
+                <th data-word="next">
+                    <code>"nextIndex"</code>
+                </th>
+                <th data-word="match">
+                    <code>"matchIndex"</code>
+                </th>
+                <th>"bytes in flight"</th>
+            </tr>
             {list(Box::new(move || current(all).iter().map(row).collect()))}
         </table>
-        <p><small>"Here nextIndex moves on when an entry is sent. In the paper, it waits for the reply."</small></p>
+        <p>
+            <small>"Here nextIndex moves on when an entry is sent. In the paper, it waits for the reply."</small>
+        </p>
     }
     .into_any()
 }
@@ -128,12 +140,7 @@ fn election((votes, tally): (Vec<Vote>, Option<Tally>)) -> Option<AnyView> {
         Some(Tally { count, needed, all }) => format!("{count} of {all} votes, {needed} needed (§5.2, §5.4.1)"),
         None => "by the voters and rules of that time".to_owned(),
     };
-    let row = |Vote {
-                   voter,
-                   is_for,
-                   log_end,
-                   why,
-               }| {
+    let row = |Vote { voter, is_for, log_end, why }| {
         let sign = parts::value(
             Box::new(move || if is_for { "✓" } else { "–" }.to_owned()),
             Box::new(move || why::of_node("vote", Some(voter))),
@@ -142,12 +149,30 @@ fn election((votes, tally): (Vec<Vote>, Option<Tally>)) -> Option<AnyView> {
             (Some(term), index) => format!("{index}, {term}"),
             (None, index) => index.to_string(),
         };
-        view! { <tr><th>{voter.0.to_string()}</th><td>{sign}</td><td>{log_end}</td><td class="why-not">{why.to_string()}</td></tr> }
+        view! {
+            <tr>
+                <th>{voter.0.to_string()}</th>
+                <td>{sign}</td>
+                <td>{log_end}</td>
+                <td class="why-not">{why.to_string()}</td>
+            </tr>
+        }
     };
-    Some(view! {
-        <h4>"Election "<small>{result}</small></h4>
-        <table><tr><th>"node"</th><th>"vote"</th><th>"last entry now"</th><th>"why"</th></tr>{votes.into_iter().map(row).collect_view()}</table>
-    }.into_any())
+    Some(
+        view! {
+            <h4>"Election "<small>{result}</small></h4>
+            <table>
+                <tr>
+                    <th>"node"</th>
+                    <th>"vote"</th>
+                    <th>"last entry now"</th>
+                    <th>"why"</th>
+                </tr>
+                {votes.into_iter().map(row).collect_view()}
+            </table>
+        }
+        .into_any(),
+    )
 }
 
 /// Returns a paragraph for each other node of the election that this leader has won.
@@ -157,13 +182,24 @@ fn losers(winner: NodeId) -> AnyView {
     let all = follow(winner, |model, node, _| {
         signals().panel.track();
         let panel = model.panel();
-        let election = panel
-            .election
-            .as_ref()
-            .filter(|it| (it.winner, it.term) == (node.id, node.term()));
+        let election = panel.election.as_ref().filter(|it| (it.winner, it.term) == (node.id, node.term()));
         election.map(|it| it.losers.clone()).unwrap_or_default()
     });
-    let loser = |sentences: Vec<String>| view! { <p>{sentences.into_iter().map(|it| view! { <span>{it}</span>" " }).collect_view()}</p> };
+    let loser = |sentences: Vec<String>| {
+        view! {
+            <p>
+                {sentences
+                    .into_iter()
+                    .map(|it| {
+                        view! {
+                            <span>{it}</span>
+                            " "
+                        }
+                    })
+                    .collect_view()}
+            </p>
+        }
+    };
     view! {
         <h4 hidden=flag(move |_| current(all).is_empty())>"The others in this election"</h4>
         <div class="losers">{move || current(all).into_iter().map(loser).collect_view()}</div>
@@ -179,16 +215,34 @@ pub(super) fn actions(id: NodeId) -> AnyView {
             parts::return_to_stage();
             (kind.does)(id);
         });
-        view! { <button disabled=flag(move |model| !kind.can_be_done(model, id)) on:click=press>{text(move |model| (kind.label)(model, id).to_owned())}</button> }
+        view! {
+            <button disabled=flag(move |model| !kind.can_be_done(model, id)) on:click=press>
+                {text(move |model| (kind.label)(model, id).to_owned())}
+            </button>
+        }
     };
     let last = move |model: &Model| model.shown().node(id).map(Node::last_index).unwrap_or_default();
     let is_unfolded = RwSignal::new(false);
     view! {
         {node_buttons::COMMON.iter().map(button).collect_view()}
-        <button class="more-actions" data-do="more-actions" aria-expanded=text(move |_| current(is_unfolded).to_string()) on:click=act(move || is_unfolded.update(|it| *it = !*it))>"More"</button>
-        <div hidden=flag(move |_| !current(is_unfolded))>
+        <button
+            class="more-actions"
+            data-do="more-actions"
+            aria-expanded=text(move |_| current(is_unfolded).to_string())
+            on:click=act(move || is_unfolded.update(|it| *it = !*it))
+        >
+            "More"
+        </button>
+        <div hidden=flag(move |_| {
+            !current(is_unfolded)
+        })>
             {node_buttons::FURTHER.iter().map(button).collect_view()}
-            <button disabled=flag(move |model| last(model) == LogIndex::ZERO) on:click=act(move || asking::open_card(Selection::Entry(id, last(&model()))))>"Its last entry"</button>
+            <button
+                disabled=flag(move |model| last(model) == LogIndex::ZERO)
+                on:click=act(move || asking::open_card(Selection::Entry(id, last(&model()))))
+            >
+                "Its last entry"
+            </button>
         </div>
     }
     .into_any()

@@ -18,10 +18,19 @@ pub(super) fn frame(name: &str, title: Text, close: fn(), [above, body, below]: 
     view! {
         <div class="card-head">
             <h3 id=id.clone()>{title}</h3>
-            <button data-do=format!("close-{name}") aria-label="Close the card" title="Close the card" on:click=act(close)>"×"</button>
+            <button
+                data-do=format!("close-{name}")
+                aria-label="Close the card"
+                title="Close the card"
+                on:click=act(close)
+            >
+                "×"
+            </button>
         </div>
         {above}
-        <div class="card-body" tabindex="0" role="group" aria-labelledby=id>{body}</div>
+        <div class="card-body" tabindex="0" role="group" aria-labelledby=id>
+            {body}
+        </div>
         {below}
     }
     .into_any()
@@ -46,17 +55,19 @@ pub(super) fn return_to_stage() {
 }
 
 pub(super) fn paragraphs(lines: Vec<String>) -> AnyView {
-    lines
-        .into_iter()
-        .map(|line| view! { <p>{line}</p> })
-        .collect_view()
-        .into_any()
+    lines.into_iter().map(|line| view! { <p>{line}</p> }).collect_view().into_any()
 }
 
 /// Sets a statement about Raft in general apart from the claims about this run.
 pub(super) fn in_general(statement: &InGeneral, source: String) -> AnyView {
     view! {
-        <p class="in-general"><b>{statement.scope()}</b>" "<span>{statement.text.clone()}</span>" "<small>{source}</small></p>
+        <p class="in-general">
+            <b>{statement.scope()}</b>
+            " "
+            <span>{statement.text.clone()}</span>
+            " "
+            <small>{source}</small>
+        </p>
         {statement.reservation().map(|text| view! { <p class="bad">{text}</p> })}
     }
     .into_any()
@@ -78,14 +89,26 @@ pub(super) fn row(class: &'static str, cells: Signal<Vec<LogCell>>, content: Any
         }
     };
     view! {
-        <li class=class data-meant=is_meant on:pointerenter=widgets::on(move |_: PointerEvent| point()) on:focusin=widgets::on(move |_: FocusEvent| point())>{content}</li>
+        <li
+            class=class
+            data-meant=is_meant
+            on:pointerenter=widgets::on(move |_: PointerEvent| point())
+            on:focusin=widgets::on(move |_: FocusEvent| point())
+        >
+            {content}
+        </li>
     }
     .into_any()
 }
 
 /// Returns a value whose click asks a question.
 pub(super) fn value(value: Text, question: Text) -> AnyView {
-    view! { <button class="value" title="Why?" data-why=question><code>{value}</code></button> }.into_any()
+    view! {
+        <button class="value" title="Why?" data-why=question>
+            <code>{value}</code>
+        </button>
+    }
+    .into_any()
 }
 
 /// Like [`value`], for one that does not change. Without a question, there is nothing to show.
@@ -101,19 +124,20 @@ pub(super) fn fields(all: Memo<Vec<Field>>) -> AnyView {
             let says = move |say: fn(&Field) -> &String| -> Text {
                 Box::new(move || current(all).get(position).map(say).cloned().unwrap_or_default())
             };
-            let cells = Signal::derive(move || {
-                current(all)
-                    .get(position)
-                    .map(|it| it.cells.clone())
-                    .unwrap_or_default()
-            });
+            let cells =
+                Signal::derive(move || current(all).get(position).map(|it| it.cells.clone()).unwrap_or_default());
             let source: Text = Box::new(move || {
                 let source = current(all).get(position).and_then(|it| it.own_source);
                 source.map(|source| source.to_string()).unwrap_or_default()
             });
             let content = view! {
-                <code>{name}</code>{value(says(|it| &it.value), says(|it| &it.question))}
-                <span><span>{says(|it| &it.meaning)}</span>" "<i>{source}</i></span>
+                <code>{name}</code>
+                {value(says(|it| &it.value), says(|it| &it.question))}
+                <span>
+                    <span>{says(|it| &it.meaning)}</span>
+                    " "
+                    <i>{source}</i>
+                </span>
             };
             row("", cells, content.into_any())
         })

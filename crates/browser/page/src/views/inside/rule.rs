@@ -19,7 +19,19 @@ pub(super) fn in_full(rule: RuleUse) -> AnyView {
 /// Returns the outcome and its conditions. The rule and its code unfold.
 pub(super) fn in_short(rule: RuleUse) -> AnyView {
     let (outcome, checks, words, edited) = (rule.outcome.clone(), checks(&rule), words(&rule), edited(&rule));
-    view! { <div class="rule-use"><p class="outcome">{outcome}</p>{checks}{edited}<details><summary>"The rule and its code"</summary>{words}{code(rule.code)}</details></div> }.into_any()
+    view! {
+        <div class="rule-use">
+            <p class="outcome">{outcome}</p>
+            {checks}
+            {edited}
+            <details>
+                <summary>"The rule and its code"</summary>
+                {words}
+                {code(rule.code)}
+            </details>
+        </div>
+    }
+    .into_any()
 }
 
 fn words(rule: &RuleUse) -> AnyView {
@@ -30,20 +42,15 @@ fn checks(rule: &RuleUse) -> AnyView {
     let is_overruled = (rule.is_edited || !rule.rules_off.is_empty())
         && !rule.is_refusal
         && rule.checks.iter().any(|check| !check.holds);
-    let row = |Check {
-                   holds,
-                   text,
-                   values,
-                   cells,
-                   question,
-               }| {
-        let (class, sign, name) = if holds {
-            ("holds", "✓", "yes")
-        } else {
-            ("fails", "✗", "no")
+    let row = |Check { holds, text, values, cells, question }| {
+        let (class, sign, name) = if holds { ("holds", "✓", "yes") } else { ("fails", "✗", "no") };
+        let content = view! {
+            <i role="img" aria-label=name>
+                {sign}
+            </i>
+            <span>{text}</span>
+            {parts::fixed_value(values, question)}
         };
-        let content =
-            view! { <i role="img" aria-label=name>{sign}</i><span>{text}</span>{parts::fixed_value(values, question)} };
         parts::row(class, Signal::stored(cells), content.into_any())
     };
     view! {
@@ -59,8 +66,16 @@ fn edited(rule: &RuleUse) -> AnyView {
         let ([edit, arguments, body], row) = (line.code(), line.edit.line());
         view! {
             <div class="card-code" data-edited=row.name()>
-                <pre lang="en" data-own-text=""><span>{edit}</span><span>"// "{arguments}</span><span><mark>{body}</mark></span></pre>
-                <button class="change-line" data-do="change-line" on:click=act(move || open::row(Row::Line(row)))>"Change this line"</button>
+                <pre lang="en" data-own-text="">
+                    <span>{edit}</span>
+                    <span>"// "{arguments}</span>
+                    <span>
+                        <mark>{body}</mark>
+                    </span>
+                </pre>
+                <button class="change-line" data-do="change-line" on:click=act(move || open::row(Row::Line(row)))>
+                    "Change this line"
+                </button>
             </div>
             <p class="warn">{line.results()}</p>
         }
@@ -73,11 +88,7 @@ fn code(all: Vec<Code>) -> AnyView {
     (move || match &*file.read() {
         Some(Ok(file)) => all
             .iter()
-            .flat_map(|code| {
-                Excerpt::find_all(file, &code.name)
-                    .into_iter()
-                    .map(|it| excerpt(it, code))
-            })
+            .flat_map(|code| Excerpt::find_all(file, &code.name).into_iter().map(|it| excerpt(it, code)))
             .collect_view()
             .into_any(),
         Some(Err(why)) => parts::paragraphs(vec![why.to_string()]),
@@ -94,14 +105,28 @@ fn excerpt(excerpt: Excerpt, code: &Code) -> AnyView {
         lines.first().map_or(0, |line| line.number)
     );
     let decision = Line::ALL.iter().find(|line| line.name() == excerpt.function);
-    let change = decision.map(|&line| view! { <button class="change-line" data-do="change-line" on:click=act(move || open::row(Row::Line(line)))>"Change this line"</button> });
+    let change = decision.map(|&line| {
+        view! {
+            <button class="change-line" data-do="change-line" on:click=act(move || open::row(Row::Line(line)))>
+                "Change this line"
+            </button>
+        }
+    });
     view! {
         <div class="card-code">
-            <pre lang="en" data-own-text="">{lines.into_iter().map(line).collect_view()}</pre>
+            <pre lang="en" data-own-text="">
+                {lines.into_iter().map(line).collect_view()}
+            </pre>
             {change}
             <details>
-                <summary title="Show the whole function"><code>{place}" · "{excerpt.function.clone()}"()"</code></summary>
-                <div class="source" tabindex="0" role="group" aria-label="Source code"><div lang="en" data-own-text="">{source::function(excerpt.clone())}</div></div>
+                <summary title="Show the whole function">
+                    <code>{place}" · "{excerpt.function.clone()}"()"</code>
+                </summary>
+                <div class="source" tabindex="0" role="group" aria-label="Source code">
+                    <div lang="en" data-own-text="">
+                        {source::function(excerpt.clone())}
+                    </div>
+                </div>
             </details>
         </div>
     }

@@ -28,16 +28,17 @@ pub(super) fn excerpts() -> File {
 
 /// Returns a whole function with its marked lines.
 pub(super) fn function(Excerpt { file, lines, .. }: Excerpt) -> impl IntoView {
-    view! { <p class="file">{file}</p><pre>{lines.into_iter().map(code_line).collect_view()}</pre> }
+    view! {
+        <p class="file">{file}</p>
+        <pre>{lines.into_iter().map(code_line).collect_view()}</pre>
+    }
 }
 
-fn code_line(
-    CodeLine {
-        number,
-        text,
-        is_marked,
-    }: CodeLine,
-) -> impl IntoView {
+fn code_line(CodeLine { number, text, is_marked }: CodeLine) -> impl IntoView {
     let is_comment = text.trim_start().starts_with("//");
-    view! { <span class:marked=is_marked class:comment=is_comment data-number=number.to_string()>{text + "\n"}</span> }
+    view! {
+        <span class:marked=is_marked class:comment=is_comment data-number=number.to_string()>
+            {text + "\n"}
+        </span>
+    }
 }

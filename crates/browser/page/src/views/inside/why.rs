@@ -37,19 +37,33 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
     });
     let change = move |later: bool, name: &'static str, hint: &'static str| {
         view! {
-            <button data-do=if later { "next-change" } else { "previous-change" } title=hint
+            <button
+                data-do=if later { "next-change" } else { "previous-change" }
+                title=hint
                 aria-disabled=text(move |_| with_why(|why| why.change(later)).is_none().to_string())
-                on:click=act(move || send(WhyCommand::GoToChange { later }))>{name}</button>
+                on:click=act(move || send(WhyCommand::GoToChange { later }))
+            >
+                {name}
+            </button>
         }
     };
     let never_changes = flag(|_| !with_why(|why| !why.follows() && why.change(false).or(why.change(true)).is_some()));
-    let turn = |command: PlayerCommand, name: &'static str, sign: &'static str| view! { <button aria-label=name title=name on:click=act(move || send(command.clone()))>{sign}</button> };
+    let turn = |command: PlayerCommand, name: &'static str, sign: &'static str| {
+        view! {
+            <button aria-label=name title=name on:click=act(move || send(command.clone()))>
+                {sign}
+            </button>
+        }
+    };
     let actions = view! {
         <div hidden=never_changes>
             {change(false, "‹ Previous change", "Show when this value changed before (←)")}
             {change(true, "Next change ›", "Show when this value changes next (→)")}
         </div>
-        <div class="answer-turns" hidden=flag(|_| !with_why(Why::follows))>{turn(PlayerCommand::Previous, "Previous sentence", "‹")}{turn(PlayerCommand::Next, "Next sentence", "›")}</div>
+        <div class="answer-turns" hidden=flag(|_| !with_why(Why::follows))>
+            {turn(PlayerCommand::Previous, "Previous sentence", "‹")}
+            {turn(PlayerCommand::Next, "Next sentence", "›")}
+        </div>
     };
     let message = move || message_of(answer.get().sentence.as_ref()?, model().shown_lanes());
     let switch = move || {
@@ -57,18 +71,47 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
         switch.filter(|_| !model().shows_lesson())
     };
     let content = view! {
-        <p class="answer-refusal" role="status">{text(move |_| answer.get().refusal.clone())}</p>
+        <p class="answer-refusal" role="status">
+            {text(move |_| answer.get().refusal.clone())}
+        </p>
         {move || rules(&answer.get())}
         {move || switch().map(|rule| view! { <p class="answer-without">{without_rule::button(rule)}</p> })}
-        {move || message().map(|flight| view! { <p class="answer-message">"The message: "{asking::message_button(flight)}</p> })}
+        {move || {
+            message()
+                .map(|flight| view! { <p class="answer-message">"The message: "{asking::message_button(flight)}</p> })
+        }}
         <h4 hidden=flag(move |_| answer.with(|it| it.rules.is_empty() || it.explanation.is_none()))>"The causes"</h4>
         {move || answer.get().explanation.clone().map(body)}
-        {move || switch().map(|rule| view! { <button class="answer-switch" data-do="find-switch" on:click=act(move || open::row(Row::Switch(rule)))>"Open this rule in Rules"</button> })}
+        {move || {
+            switch()
+                .map(|rule| {
+                    view! {
+                        <button
+                            class="answer-switch"
+                            data-do="find-switch"
+                            on:click=act(move || open::row(Row::Switch(rule)))
+                        >
+                            "Open this rule in Rules"
+                        </button>
+                    }
+                })
+        }}
     };
     view! {
-        <section class="inside answer" aria-labelledby="answer-title" tabindex="-1" hidden=flag(|_| !with_why(|_| true))
-            aria-busy=text(|_| with_why(|why| why.is_waiting).to_string()) on:keydown=widgets::on(key_down)>
-            {parts::frame("answer", title, close, [().into_any(), content.into_any(), view! { <div class="card-actions">{actions}</div> }.into_any()])}
+        <section
+            class="inside answer"
+            aria-labelledby="answer-title"
+            tabindex="-1"
+            hidden=flag(|_| !with_why(|_| true))
+            aria-busy=text(|_| with_why(|why| why.is_waiting).to_string())
+            on:keydown=widgets::on(key_down)
+        >
+            {parts::frame(
+                "answer",
+                title,
+                close,
+                [().into_any(), content.into_any(), view! { <div class="card-actions">{actions}</div> }.into_any()],
+            )}
         </section>
     }
 }
@@ -122,17 +165,11 @@ fn key_down(event: KeyboardEvent) {
         // Arrows scroll the text or the code that has the focus.
         _ if browser::find(".answer :is(.card-body, .source):focus").is_some() => return,
         key @ ("ArrowLeft" | "ArrowRight") if follows => {
-            send(if key == "ArrowLeft" {
-                PlayerCommand::Previous
-            } else {
-                PlayerCommand::Next
-            });
+            send(if key == "ArrowLeft" { PlayerCommand::Previous } else { PlayerCommand::Next });
             browser::focus(".answer");
         }
         key @ ("ArrowLeft" | "ArrowRight") => {
-            send(WhyCommand::GoToChange {
-                later: key == "ArrowRight",
-            });
+            send(WhyCommand::GoToChange { later: key == "ArrowRight" });
             // The buttons of the causes are replaced.
             browser::focus(".answer");
         }
@@ -155,7 +192,9 @@ fn body(answer: Explanation) -> impl IntoView {
     view! {
         {parts}
         <ol class="causes">{answer.causes.into_iter().enumerate().map(cause).collect_view()}</ol>
-        <div class="answer-further" role="group" aria-label="Further questions">{answer.further.into_iter().map(further).collect_view()}</div>
+        <div class="answer-further" role="group" aria-label="Further questions">
+            {answer.further.into_iter().map(further).collect_view()}
+        </div>
     }
 }
 
@@ -178,9 +217,13 @@ fn message(message: CauseMessage) -> impl IntoView {
     let (from, to) = (message.flight.message.from, message.to);
     view! {
         <span class="cause-message">
-            <i role="img" aria-label=from.to_string()>{from.0.to_string()}</i>
+            <i role="img" aria-label=from.to_string()>
+                {from.0.to_string()}
+            </i>
             <b>{message.label}</b>
-            <i role="img" aria-label=to.to_string()>{to.0.to_string()}</i>
+            <i role="img" aria-label=to.to_string()>
+                {to.0.to_string()}
+            </i>
         </span>
     }
 }
@@ -191,7 +234,10 @@ fn time_parts(answer: &Explanation) -> impl IntoView + use<> {
         view! { <i data-part=part.key.clone() style:flex-grow=part.took.0.to_string()></i> }
     });
     let rows = answer.rounded_parts().map(|(part, took)| {
-        view! { <dt data-part=part.key.clone()>{part.name.clone()}</dt><dd>{took}</dd> }
+        view! {
+            <dt data-part=part.key.clone()>{part.name.clone()}</dt>
+            <dd>{took}</dd>
+        }
     });
     view! {
         <div class="time-parts">

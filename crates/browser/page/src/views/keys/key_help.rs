@@ -13,10 +13,7 @@ const KEYS: &[(&str, &[(&str, &str)])] = &[
         &[
             ("/", "go to the command line"),
             ("?", "show the marks and the keys"),
-            (
-                "F2",
-                "explain the next word or mark of this panel; with Shift the previous one",
-            ),
+            ("F2", "explain the next word or mark of this panel; with Shift the previous one"),
             ("Y", "ask why: explains the value with the focus, or else the sentence"),
             ("Esc", "close what is open"),
         ],
@@ -30,10 +27,7 @@ const KEYS: &[(&str, &[(&str, &str)])] = &[
             ("− +", "slower, faster"),
             ("0", "real time"),
             (", .", "previous event, next event"),
-            (
-                "E C X M V",
-                "next election, commit, crash, message, violation; with Shift the previous one",
-            ),
+            ("E C X M V", "next election, commit, crash, message, violation; with Shift the previous one"),
             ("N", "next search result"),
             ("A D", "move the timeline back, forward"),
             ("W S", "zoom in, out"),
@@ -53,13 +47,7 @@ const KEYS: &[(&str, &[(&str, &str)])] = &[
             ("← →", "previous node, next node"),
         ],
     ),
-    (
-        "On a link",
-        &[(
-            "Enter, Space",
-            "cut it both ways, one way, the other way, then repair it",
-        )],
-    ),
+    ("On a link", &[("Enter, Space", "cut it both ways, one way, the other way, then repair it")]),
     (
         "On the command line",
         &[
@@ -86,20 +74,47 @@ const KEYS: &[(&str, &[(&str, &str)])] = &[
 pub(crate) fn KeyHelp() -> impl IntoView {
     view! {
         <dialog id="help-dialog" class="help" aria-labelledby="help-title">
-            <h2 id="help-title" tabindex="-1" autofocus>"What you see"</h2>
+            <h2 id="help-title" tabindex="-1" autofocus>
+                "What you see"
+            </h2>
             <WordList />
             <h2>"Keys"</h2>
             <div class="key-lists">
-                {KEYS.iter().map(|(area, keys)| view! {
-                    <section>
-                        <h3>{*area}</h3>
-                        <dl>{keys.iter().map(|(key, what)| view! { <dt><kbd>{*key}</kbd></dt><dd>{*what}</dd> }).collect_view()}</dl>
-                    </section>
-                }).collect_view()}
+                {KEYS
+                    .iter()
+                    .map(|(area, keys)| {
+                        view! {
+                            <section>
+                                <h3>{*area}</h3>
+                                <dl>
+                                    {keys
+                                        .iter()
+                                        .map(|(key, what)| {
+                                            view! {
+                                                <dt>
+                                                    <kbd>{*key}</kbd>
+                                                </dt>
+                                                <dd>{*what}</dd>
+                                            }
+                                        })
+                                        .collect_view()}
+                                </dl>
+                            </section>
+                        }
+                    })
+                    .collect_view()}
             </div>
-            <p class="hint">"Letters, digits and signs work while the cluster or the timeline has the focus: click into the panel first. The settings have a switch that turns them all off, including " <code>"/"</code> " and " <code>"?"</code> "."</p>
-            <p class="hint">"Scripts can control the cluster with " <code>"window.ftqueue"</code> ": status(), submit(\"push 1 42\"), crash(3), restart(3), trace()."</p>
-            <div class="dialog-buttons"><button on:click=act(|| close(DIALOG))>"Close"</button></div>
+            <p class="hint">
+                "Letters, digits and signs work while the cluster or the timeline has the focus: click into the panel first. The settings have a switch that turns them all off, including "
+                <code>"/"</code> " and " <code>"?"</code> "."
+            </p>
+            <p class="hint">
+                "Scripts can control the cluster with " <code>"window.ftqueue"</code>
+                ": status(), submit(\"push 1 42\"), crash(3), restart(3), trace()."
+            </p>
+            <div class="dialog-buttons">
+                <button on:click=act(|| close(DIALOG))>"Close"</button>
+            </div>
         </dialog>
         <Legend />
         <WordPopover />

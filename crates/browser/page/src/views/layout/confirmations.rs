@@ -15,9 +15,14 @@ use crate::views::common::widgets::{RequestButton, act, flag, item, panel_list, 
 pub(crate) fn Offers() -> impl IntoView {
     view! {
         <div class="offers">
-            {recovery()}
-            {questions_and_undo()}
-            {work("opening", "Opening", |panel| panel.opening.as_ref(), "Stop opening this run; nothing changes", Request::CancelOpening)}
+            {recovery()} {questions_and_undo()}
+            {work(
+                "opening",
+                "Opening",
+                |panel| panel.opening.as_ref(),
+                "Stop opening this run; nothing changes",
+                Request::CancelOpening,
+            )}
             {work("making", "Making", |panel| panel.exporting.as_ref(), "Stop making this file", Request::CancelExport)}
         </div>
     }
@@ -38,8 +43,18 @@ fn recovery() -> AnyView {
     view! {
         <div class="offer recovery" role="status" hidden=is_hidden>
             <span>{text(move |model| loss(model).map(|loss| loss.to_string()).unwrap_or_default())}</span>
-            <span hidden=flag(move |model| !are_processes(model))>"Stop all nodes, and run “ftq store recover”."</span>
-            <button data-do="recover" data-next="[data-do=unask]" hidden=flag(are_processes) title="Show what each copy has, and what may be lost" on:click=ask>"Recover…"</button>
+            <span hidden=flag(move |model| {
+                !are_processes(model)
+            })>"Stop all nodes, and run “ftq store recover”."</span>
+            <button
+                data-do="recover"
+                data-next="[data-do=unask]"
+                hidden=flag(are_processes)
+                title="Show what each copy has, and what may be lost"
+                on:click=ask
+            >
+                "Recover…"
+            </button>
         </div>
     }
     .into_any()
@@ -57,29 +72,54 @@ fn questions_and_undo() -> AnyView {
                 ConfirmableAction::DeleteCluster(cluster) => (format!("delete-cluster {cluster}"), "Delete"),
                 ConfirmableAction::DeleteUnreadableRuns => ("delete-unreadable".to_owned(), "Delete"),
             };
-            offers.push(item(format!("{name} {}", question.text), move || view! {
-                <div class="offer question" role="alert">
-                    <span>{question.text}</span>
-                    <RequestButton name label does=Request::Confirm(question.action) />
-                    <RequestButton name="unask".to_owned() label="Cancel" title="Change nothing" does=Request::Decline />
-                </div>
+            offers.push(item(format!("{name} {}", question.text), move || {
+                view! {
+                    <div class="offer question" role="alert">
+                        <span>{question.text}</span>
+                        <RequestButton name label does=Request::Confirm(question.action) />
+                        <RequestButton
+                            name="unask".to_owned()
+                            label="Cancel"
+                            title="Change nothing"
+                            does=Request::Decline
+                        />
+                    </div>
+                }
             }));
         } else if panel.can_undo {
-            offers.push(item("undo".to_owned(), || view! {
-                <div class="offer" hidden=flag(Model::shows_past)>
-                    <span>"The cluster was rolled back."</span>
-                    <RequestButton name="undo".to_owned() label="Undo" title="Restore the undone history, and discard everything since the rollback"
-                        does=Request::Ask(ConfirmableAction::UndoGoingBack) />
-                </div>
+            offers.push(item("undo".to_owned(), || {
+                view! {
+                    <div class="offer" hidden=flag(Model::shows_past)>
+                        <span>"The cluster was rolled back."</span>
+                        <RequestButton
+                            name="undo".to_owned()
+                            label="Undo"
+                            title="Restore the undone history, and discard everything since the rollback"
+                            does=Request::Ask(ConfirmableAction::UndoGoingBack)
+                        />
+                    </div>
+                }
             }));
         }
         if let Some(text) = panel.deleted.clone() {
-            offers.push(item(text.clone(), move || view! {
-                <div class="offer" role="status">
-                    <span>{text}</span>
-                    <RequestButton name="undelete".to_owned() label="Undo" title="Restore what was deleted" does=Request::Undelete />
-                    <RequestButton name="let-go".to_owned() label="Delete permanently" title="This frees its memory, and cannot be undone" does=Request::ForgetDeleted />
-                </div>
+            offers.push(item(text.clone(), move || {
+                view! {
+                    <div class="offer" role="status">
+                        <span>{text}</span>
+                        <RequestButton
+                            name="undelete".to_owned()
+                            label="Undo"
+                            title="Restore what was deleted"
+                            does=Request::Undelete
+                        />
+                        <RequestButton
+                            name="let-go".to_owned()
+                            label="Delete permanently"
+                            title="This frees its memory, and cannot be undone"
+                            does=Request::ForgetDeleted
+                        />
+                    </div>
+                }
             }));
         }
         offers

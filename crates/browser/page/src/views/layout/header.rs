@@ -26,15 +26,26 @@ pub(crate) fn Header() -> impl IntoView {
     view! {
         <Headline source=Source::Page />
         {has_no_timeline().then(|| view! { <ModePill /> }.into_any())}
-        <div class="verdicts" data-why="verdict"><VerdictPills /></div>
+        <div class="verdicts" data-why="verdict">
+            <VerdictPills />
+        </div>
         <AblatedPill />
         <Circumstances />
         <LearnButton />
         <RulesButton />
         <Share />
-        <button class="gear" on:click=act(|| dialog::open(dialog::SETTINGS))>"Settings"</button>
+        <button class="gear" on:click=act(|| dialog::open(dialog::SETTINGS))>
+            "Settings"
+        </button>
         <ThemeButton />
-        <button class="help-button" aria-label="Help" title="All marks and keys (?)" on:click=act(|| dialog::open(dialog::KEYS))>"?"</button>
+        <button
+            class="help-button"
+            aria-label="Help"
+            title="All marks and keys (?)"
+            on:click=act(|| dialog::open(dialog::KEYS))
+        >
+            "?"
+        </button>
     }
 }
 
@@ -53,24 +64,56 @@ fn Circumstances() -> impl IntoView {
     };
     view! {
         <div class="circumstances">
-            <span class="pill storage" hidden=flag(move |model| why_in_tab(model).is_none())
-                title=text(move |model| why_in_tab(model).unwrap_or_default())>"in memory: a reload starts afresh"</span>
-            <span class="pill warn storage" hidden=flag(move |model| !is_forgetful(model))
-                title="This is set in cluster.toml">"logs in memory: a crash erases them"</span>
-            <span class="pill processes" hidden=flag(|model| !model.shown().are_processes())
-                title="Each node is a server process. A click kills it, like kill -9.">"real processes"</span>
-            <span class="pill" hidden={slot == 0} data-word="tab-cluster">
+            <span
+                class="pill storage"
+                hidden=flag(move |model| why_in_tab(model).is_none())
+                title=text(move |model| why_in_tab(model).unwrap_or_default())
+            >
+                "in memory: a reload starts afresh"
+            </span>
+            <span
+                class="pill warn storage"
+                hidden=flag(move |model| !is_forgetful(model))
+                title="This is set in cluster.toml"
+            >
+                "logs in memory: a crash erases them"
+            </span>
+            <span
+                class="pill processes"
+                hidden=flag(|model| !model.shown().are_processes())
+                title="Each node is a server process. A click kills it, like kill -9."
+            >
+                "real processes"
+            </span>
+            <span class="pill" hidden=slot == 0 data-word="tab-cluster">
                 {format!("this tab: cluster {}", slot + 1)}
             </span>
-            <button class="pill warn" title="The timers do not fit the delays of the links" hidden=flag(|model| !settings::are_timers_too_short(model))
-                on:click=act(settings::open_at_timers)>"timers too short"</button>
+            <button
+                class="pill warn"
+                title="The timers do not fit the delays of the links"
+                hidden=flag(|model| !settings::are_timers_too_short(model))
+                on:click=act(settings::open_at_timers)
+            >
+                "timers too short"
+            </button>
             <span class="pill warn busy" role="status" hidden=flag(|model| model.too_busy().is_none())>
                 <span class="sr-only">
                     {text(|model| model.too_busy().map(|busy| format!("{busy} ")).unwrap_or_default())}
                 </span>
-                <button title=text(|model| model.too_busy().map(|busy| busy.to_string()).unwrap_or_default())
-                    on:click=act(|| if let Some(busy) = model().too_busy() { send(Command::ChangeSettings(settings_with(|settings| settings.rate = busy.speed))) })>
-                    {text(|model| model.too_busy().map(|busy| format!("Too busy: slow to {} %", (busy.speed * 1e3).round() / 10.0)).unwrap_or_default())}
+                <button
+                    title=text(|model| model.too_busy().map(|busy| busy.to_string()).unwrap_or_default())
+                    on:click=act(|| {
+                        if let Some(busy) = model().too_busy() {
+                            send(Command::ChangeSettings(settings_with(|settings| settings.rate = busy.speed)))
+                        }
+                    })
+                >
+                    {text(|model| {
+                        model
+                            .too_busy()
+                            .map(|busy| format!("Too busy: slow to {} %", (busy.speed * 1e3).round() / 10.0))
+                            .unwrap_or_default()
+                    })}
                 </button>
             </span>
         </div>

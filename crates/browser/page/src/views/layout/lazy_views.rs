@@ -105,11 +105,7 @@ fn fetch_question_views() {
 /// Returns the function that mounts the views for questions, from their own module.
 #[cfg(feature = "split")]
 #[wasm_split_helpers::wasm_split(questions, fallible)]
-#[allow(
-    improper_ctypes_definitions,
-    improper_ctypes,
-    reason = "both sides are of one compiler"
-)]
+#[allow(improper_ctypes_definitions, improper_ctypes, reason = "both sides are of one compiler")]
 fn link_question_views() -> Result<fn(), wasm_split_helpers::SplitLoaderError> {
     Ok(question_mounts::mount)
 }
@@ -123,11 +119,7 @@ async fn link_question_views() -> Result<fn(), !> {
 /// Mounts the views from their own module.
 #[cfg(feature = "split")]
 #[wasm_split_helpers::wasm_split(later, fallible)]
-#[allow(
-    improper_ctypes_definitions,
-    improper_ctypes,
-    reason = "both sides are of one compiler"
-)]
+#[allow(improper_ctypes_definitions, improper_ctypes, reason = "both sides are of one compiler")]
 fn mount_all(style: Promise) -> Result<(), wasm_split_helpers::SplitLoaderError> {
     mount_with(style);
     Ok(())

@@ -74,7 +74,9 @@ fn LinkToCopy() -> impl IntoView {
         <div class="notice" hidden=flag(move |_| link.with(String::is_empty))>
             <span>"The browser does not let this page use the clipboard. Copy the link from here:"</span>
             <input node_ref=field readonly aria-label="Link" />
-            <button aria-label="Hide the link" on:click=act(move || link.set(String::new()))>"✕"</button>
+            <button aria-label="Hide the link" on:click=act(move || link.set(String::new()))>
+                "✕"
+            </button>
         </div>
     }
 }
@@ -83,12 +85,17 @@ fn LinkToCopy() -> impl IntoView {
 #[component]
 fn StorageNotice() -> impl IntoView {
     view! {
-        <div class="notice bad storage-notice" hidden=flag(|model| model.storage_notice().is_empty() || shows_simulated_lesson(model))>
+        <div
+            class="notice bad storage-notice"
+            hidden=flag(|model| model.storage_notice().is_empty() || shows_simulated_lesson(model))
+        >
             <span>{text(Model::storage_notice)}</span>
             <button hidden=flag(|model| model.unused_clusters().is_none()) on:click=act(ask_to_delete)>
                 {text(|model| model.unused_clusters().unwrap_or_default().0)}
             </button>
-            <button hidden=flag(|model| !model.can_ask_to_keep_data()) on:click=act(ask_a_person)>"Ask the browser to keep this site's data"</button>
+            <button hidden=flag(|model| !model.can_ask_to_keep_data()) on:click=act(ask_a_person)>
+                "Ask the browser to keep this site's data"
+            </button>
         </div>
     }
 }

@@ -63,18 +63,50 @@ pub(crate) fn mount() {
     later_effects::start(|sentence| translated(&sentence.claim.to_string()));
     let mounts: [Mount; 12] = [
         (".top", || {
-            view! { <SkipButton label="Go to the next step" to=".guide button:not([hidden], [hidden] *)" or=".cluster" /><Header /><WorkbenchButton /><WholePage /><Introduction /> }.into_any()
+            view! {
+                <SkipButton label="Go to the next step" to=".guide button:not([hidden], [hidden] *)" or=".cluster" />
+                <Header />
+                <WorkbenchButton />
+                <WholePage />
+                <Introduction />
+            }
+            .into_any()
         }),
         (".tools", || {
-            view! { <Partitions /><StartAll /><AddButtons /> }.into_any()
+            view! {
+                <Partitions />
+                <StartAll />
+                <AddButtons />
+            }
+            .into_any()
         }),
         (".ring-stage", || {
-            view! { <Memberships /><Lasso /><Walls source=Source::Page /><Ring /><RestingBeat /><You source=Source::Page /><Counts source=Source::Page /> }
-                .into_any()
+            view! {
+                <Memberships />
+                <Lasso />
+                <Walls source=Source::Page />
+                <Ring />
+                <RestingBeat />
+                <You source=Source::Page />
+                <Counts source=Source::Page />
+            }
+            .into_any()
         }),
         (".ring-space", || view! { <RingNotes /> }.into_any()),
-        (".ring-foot", || view! { <RingFoot /><CancelChange /> }.into_any()),
-        (".cluster", || view! { <CornerCut /><StageFoot /> }.into_any()),
+        (".ring-foot", || {
+            view! {
+                <RingFoot />
+                <CancelChange />
+            }
+            .into_any()
+        }),
+        (".cluster", || {
+            view! {
+                <CornerCut />
+                <StageFoot />
+            }
+            .into_any()
+        }),
         (".side", || {
             own_lessons::resume_editor();
             view! { <Side /> }.into_any()
@@ -82,16 +114,37 @@ pub(crate) fn mount() {
         (".bar", || view! { <Toolbar /> }.into_any()),
         (".time-panel", || {
             view! {
-                {(!embedding::has_no_timeline()).then(|| view! { <ModePill /> }.into_any())}<Runs />
+                {(!embedding::has_no_timeline()).then(|| view! { <ModePill /> }.into_any())}
+                <Runs />
                 <FoldButton part=Part::Timeline title="Every event, the branches and the verdict" />
             }
             .into_any()
         }),
-        (".timeline-body", || view! { <Timeline /><Episodes /> }.into_any()),
-        ("main", || view! { <Gallery /><Splitters /> }.into_any()),
+        (".timeline-body", || {
+            view! {
+                <Timeline />
+                <Episodes />
+            }
+            .into_any()
+        }),
+        ("main", || {
+            view! {
+                <Gallery />
+                <Splitters />
+            }
+            .into_any()
+        }),
         ("#page", || {
-            view! { <Settings /><KeyHelp /><Guarantees /><DeleteDialogs /><FixedMembersDialog /><FileToOpen /><EmbedDialog /> }
-                .into_any()
+            view! {
+                <Settings />
+                <KeyHelp />
+                <Guarantees />
+                <DeleteDialogs />
+                <FixedMembersDialog />
+                <FileToOpen />
+                <EmbedDialog />
+            }
+            .into_any()
         }),
     ];
     mount_each(&mounts);

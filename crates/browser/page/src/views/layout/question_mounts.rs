@@ -28,8 +28,15 @@ pub(crate) fn mount() {
         (".reading", || view! { <AnswerPanel /> }.into_any()),
         ("#future", || view! { <WhatIfPanel /> }.into_any()),
         ("#page", || {
-            view! { <PictureDialog /><GivenLogsDialog /><AlterDialog /><LinkDialog /><SideBySide /><LicencesDialog /> }
-                .into_any()
+            view! {
+                <PictureDialog />
+                <GivenLogsDialog />
+                <AlterDialog />
+                <LinkDialog />
+                <SideBySide />
+                <LicencesDialog />
+            }
+            .into_any()
         }),
     ];
     mount_each(&mounts);
@@ -47,7 +54,13 @@ pub(crate) fn mount() {
         run_actions: || view! { <RunActions /> }.into_any(),
         editor: || view! { <LessonEditor /> }.into_any(),
         gallery: || view! { <GalleryContent /> }.into_any(),
-        guide: || view! { <WelcomeBack /><RunGuide /> }.into_any(),
+        guide: || {
+            view! {
+                <WelcomeBack />
+                <RunGuide />
+            }
+            .into_any()
+        },
         notices: || view! { <AlteredNotice /> }.into_any(),
     });
 }

@@ -52,9 +52,17 @@ pub(crate) fn Side() -> impl IntoView {
             event.prevent_default();
         });
         view! {
-            <button role="tab" aria-controls=*panel aria-selected=text(move |_| is_chosen().to_string())
-                tabindex=text(move |_| if is_stop() { "0" } else { "-1" }.to_owned()) on:click=act(move || turn_to(position)) on:keydown=key>
-                {text(move |model| if *tab == SideTab::Story && model.shows_lesson() { "Lesson" } else { name }.to_owned())}
+            <button
+                role="tab"
+                aria-controls=*panel
+                aria-selected=text(move |_| is_chosen().to_string())
+                tabindex=text(move |_| if is_stop() { "0" } else { "-1" }.to_owned())
+                on:click=act(move || turn_to(position))
+                on:keydown=key
+            >
+                {text(move |model| {
+                    if *tab == SideTab::Story && model.shows_lesson() { "Lesson" } else { name }.to_owned()
+                })}
             </button>
         }
     });
@@ -63,22 +71,53 @@ pub(crate) fn Side() -> impl IntoView {
         waiting => format!("{waiting} waiting"),
     };
     view! {
-        <section id="console" class="commands" aria-label="Console" tabindex="-1"><Console /></section>
+        <section id="console" class="commands" aria-label="Console" tabindex="-1">
+            <Console />
+        </section>
         {splitter::line(splitter::QUEUE)}
         <LogTable source=Source::Page />
-        <div class="messages"><div class="notices" role="alert"><Notices /></div><Offers /></div>
+        <div class="messages">
+            <div class="notices" role="alert">
+                <Notices />
+            </div>
+            <Offers />
+        </div>
         <div class="reading">
             <div class="tabs">
-                <div role="tablist" aria-label="Side panel">{tabs.collect_view()}</div>
+                <div role="tablist" aria-label="Side panel">
+                    {tabs.collect_view()}
+                </div>
                 <span>{text(waiting)}</span>
             </div>
             <div id="story" role="tabpanel" aria-label="Story">
-                {question_views::slot(|views| (views.run_verdict)())}<StoryPanel />{question_views::slot(|views| (views.run_actions)())}
-                <LessonPanel />{question_views::slot(|views| (views.editor)())}
+                {question_views::slot(|views| (views.run_verdict)())}
+                <StoryPanel />
+                {question_views::slot(|views| (views.run_actions)())}
+                <LessonPanel />
+                {question_views::slot(|views| (views.editor)())}
             </div>
-            <section id="inside" class="inside" role="tabpanel" aria-label="Inside" tabindex="-1" hidden=is_hidden(SideTab::Inside)></section>
-            <section id="rules" class="rules" aria-label="Rules" tabindex="-1" hidden=is_hidden(SideTab::Rules)></section>
-            <section id="future" class="future" tabindex="-1" aria-label="What if…" hidden=is_hidden(SideTab::WhatIf)></section>
+            <section
+                id="inside"
+                class="inside"
+                role="tabpanel"
+                aria-label="Inside"
+                tabindex="-1"
+                hidden=is_hidden(SideTab::Inside)
+            ></section>
+            <section
+                id="rules"
+                class="rules"
+                aria-label="Rules"
+                tabindex="-1"
+                hidden=is_hidden(SideTab::Rules)
+            ></section>
+            <section
+                id="future"
+                class="future"
+                tabindex="-1"
+                aria-label="What if…"
+                hidden=is_hidden(SideTab::WhatIf)
+            ></section>
         </div>
     }
 }

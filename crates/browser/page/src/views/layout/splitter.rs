@@ -27,22 +27,11 @@ pub(super) struct Splitter {
 }
 
 /// The line below the unfolded queue.
-pub(super) const QUEUE: Splitter = Splitter {
-    size: "queue",
-    label: "Height of the queue",
-    panel: ".commands",
-    is_width: false,
-    is_behind: false,
-};
+pub(super) const QUEUE: Splitter =
+    Splitter { size: "queue", label: "Height of the queue", panel: ".commands", is_width: false, is_behind: false };
 
 const SPLITTERS: [Splitter; 2] = [
-    Splitter {
-        size: "top",
-        label: "Height of the cluster",
-        panel: ".cluster",
-        is_width: false,
-        is_behind: false,
-    },
+    Splitter { size: "top", label: "Height of the cluster", panel: ".cluster", is_width: false, is_behind: false },
     Splitter {
         size: "side",
         label: "Width of the queue and the logs",
@@ -72,9 +61,7 @@ pub(super) fn line(splitter: Splitter) -> impl IntoView {
         browser::after(0, announce_size);
     });
     let moved = widgets::on(move |event: PointerEvent| {
-        let is_held = this
-            .get_untracked()
-            .is_some_and(|line| line.has_pointer_capture(event.pointer_id()));
+        let is_held = this.get_untracked().is_some_and(|line| line.has_pointer_capture(event.pointer_id()));
         if is_held {
             splitter.drag(&event);
             announce_size();
@@ -98,11 +85,27 @@ pub(super) fn line(splitter: Splitter) -> impl IntoView {
         announce_size();
     });
     view! {
-        <div node_ref=this class="splitter" data-size=splitter.size role="separator" tabindex="0" aria-label=splitter.label
+        <div
+            node_ref=this
+            class="splitter"
+            data-size=splitter.size
+            role="separator"
+            tabindex="0"
+            aria-label=splitter.label
             aria-orientation=if splitter.is_width { "vertical" } else { "horizontal" }
-            aria-valuemin="0" aria-valuemax="4000" aria-valuenow="0"
-            title="Drag to resize the panels; double-click to restore their sizes" on:focus=widgets::on(move |_: web_sys::FocusEvent| announce_size()) on:pointerdown=pressed on:pointermove=moved on:keydown=key
-            on:dblclick=widgets::act(move || { splitter.set(None); announce_size(); })></div>
+            aria-valuemin="0"
+            aria-valuemax="4000"
+            aria-valuenow="0"
+            title="Drag to resize the panels; double-click to restore their sizes"
+            on:focus=widgets::on(move |_: web_sys::FocusEvent| announce_size())
+            on:pointerdown=pressed
+            on:pointermove=moved
+            on:keydown=key
+            on:dblclick=widgets::act(move || {
+                splitter.set(None);
+                announce_size();
+            })
+        ></div>
     }
 }
 
@@ -114,8 +117,7 @@ impl Splitter {
 
     /// Returns the size of its panel in pixels.
     fn px(self) -> f64 {
-        self.panel()
-            .map_or(0.0, |panel| if self.is_width { panel.width() } else { panel.height() })
+        self.panel().map_or(0.0, |panel| if self.is_width { panel.width() } else { panel.height() })
     }
 
     fn drag(self, event: &PointerEvent) {

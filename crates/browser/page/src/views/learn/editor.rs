@@ -42,32 +42,36 @@ fn panel() -> impl IntoView {
         gallery::focus_button();
     });
     let content = list(Box::new(|| {
-        vec![
-            match with_editor(|it| Some((it.form.as_ref()?.step.anchor, it.other_changes))) {
-                Some(((at, hash), changes)) => item(format!("{} {hash} {changes}", at.0), form::form),
-                None => item(String::new(), overview),
-            },
-        ]
+        vec![match with_editor(|it| Some((it.form.as_ref()?.step.anchor, it.other_changes))) {
+            Some(((at, hash), changes)) => item(format!("{} {hash} {changes}", at.0), form::form),
+            None => item(String::new(), overview),
+        }]
     }));
     view! {
         <section class="panel lesson editor" aria-label="Write a lesson" tabindex="-1">
             <div class="lesson-head">
                 <b>"Write a lesson"</b>
-                <button class="fold" aria-label="Show the text of the lesson" aria-expanded=move || pressed(!is_folded.get())
-                    on:click=act(move || is_folded.update(|it| *it = !*it))></button>
-                <button aria-label="Close the editor" title="Your draft is kept" on:click=close>"×"</button>
+                <button
+                    class="fold"
+                    aria-label="Show the text of the lesson"
+                    aria-expanded=move || pressed(!is_folded.get())
+                    on:click=act(move || is_folded.update(|it| *it = !*it))
+                ></button>
+                <button aria-label="Close the editor" title="Your draft is kept" on:click=close>
+                    "×"
+                </button>
             </div>
             {content}
-            <p class="editor-refusal" role="alert">{|| with_editor(|it| it.refusal.clone())}</p>
+            <p class="editor-refusal" role="alert">
+                {|| with_editor(|it| it.refusal.clone())}
+            </p>
         </section>
     }
 }
 
 fn overview() -> impl IntoView {
     let titled = widgets::on(|event: web_sys::Event| send(EditorCommand::SetTitle(event_target_value(&event))));
-    let steps = list(Box::new(|| {
-        with_editor(|it| it.draft.steps.iter().enumerate().map(row).collect())
-    }));
+    let steps = list(Box::new(|| with_editor(|it| it.draft.steps.iter().enumerate().map(row).collect())));
     let preview = |draft| {
         send(Command::SendMotionPreference);
         TeachRequest::Preview(draft)
@@ -87,28 +91,53 @@ fn overview() -> impl IntoView {
     });
     view! {
         <div class="lesson-body">
-            <label><span>"Title of the lesson"</span>
-                <input type="text" name="lesson-title" maxlength="120" prop:value=|| with_editor(|it| it.draft.title.clone()) on:input=titled />
+            <label>
+                <span>"Title of the lesson"</span>
+                <input
+                    type="text"
+                    name="lesson-title"
+                    maxlength="120"
+                    prop:value=|| with_editor(|it| it.draft.title.clone())
+                    on:input=titled
+                />
             </label>
             <ol class="draft-steps">{steps}</ol>
-            <p class="how">"Show an instant on the timeline, then add a step there. To continue the story, act on a node at that instant: a branch keeps the link short."</p>
+            <p class="how">
+                "Show an instant on the timeline, then add a step there. To continue the story, act on a node at that instant: a branch keeps the link short."
+            </p>
             <p class="lesson-tools">
                 {draft_button("draft-file", "Save file", TeachRequest::Save)}
                 {draft_button("draft-link", "Copy link", |draft| TeachRequest::Link(draft, LinkUse::Address))}
                 {draft_button("draft-page", "Save as a page", |draft| TeachRequest::Link(draft, LinkUse::Page))}
                 {draft_button("draft-embed", "Copy embed code", |draft| TeachRequest::Link(draft, LinkUse::Frame))}
-                <button data-do="draft-new" disabled=has_no_step() on:click=ask>"New lesson"</button>
+                <button data-do="draft-new" disabled=has_no_step() on:click=ask>
+                    "New lesson"
+                </button>
             </p>
             <div class="draft-question" role="group" aria-labelledby="draft-question" hidden=move || !is_asking.get()>
-                <p id="draft-question">"The browser keeps only one draft. Delete this one? To keep the lesson, save it as a file first."</p>
-                <button data-do="draft-keep" on:click=keep>"Cancel"</button>
-                <button data-do="draft-delete" class="danger" on:click=delete>"Delete the draft"</button>
+                <p id="draft-question">
+                    "The browser keeps only one draft. Delete this one? To keep the lesson, save it as a file first."
+                </p>
+                <button data-do="draft-keep" on:click=keep>
+                    "Cancel"
+                </button>
+                <button data-do="draft-delete" class="danger" on:click=delete>
+                    "Delete the draft"
+                </button>
             </div>
         </div>
         <div class="lesson-foot">
-            <button data-do="draft-undo" disabled=|| with_editor(|it| it.earlier.is_empty()) on:click=act(|| send(EditorCommand::Undo))>"Undo"</button>
+            <button
+                data-do="draft-undo"
+                disabled=|| with_editor(|it| it.earlier.is_empty())
+                on:click=act(|| send(EditorCommand::Undo))
+            >
+                "Undo"
+            </button>
             {draft_button("draft-preview", "Preview", preview)}
-            <button data-do="add-step" class="on" on:click=act(own_lessons::add_step)>"Add a step"</button>
+            <button data-do="add-step" class="on" on:click=act(own_lessons::add_step)>
+                "Add a step"
+            </button>
         </div>
     }
 }
@@ -122,7 +151,12 @@ fn draft_button(name: &'static str, label: &'static str, request: fn(Draft) -> T
         let draft = model().editor().draft.clone();
         own_lessons::teach(request(draft));
     });
-    view! { <button data-do=name disabled=has_no_step() on:click=click>{label}</button> }.into_any()
+    view! {
+        <button data-do=name disabled=has_no_step() on:click=click>
+            {label}
+        </button>
+    }
+    .into_any()
 }
 
 fn row((position, step): (usize, &DraftStep)) -> Item {
@@ -131,10 +165,23 @@ fn row((position, step): (usize, &DraftStep)) -> Item {
         view! {
             <li>
                 <button title="Show this instant" on:click=act(move || send(EditorCommand::ShowStep(position)))>
-                    <span class="num">{at}</span><span data-own-text="">{title}</span>
+                    <span class="num">{at}</span>
+                    <span data-own-text="">{title}</span>
                 </button>
-                <button data-do="step-edit" aria-label=format!("Edit step {number}") on:click=act(move || send(EditorCommand::EditStep(position)))>"Edit"</button>
-                <button data-do="step-delete" aria-label=format!("Delete step {number}") on:click=act(move || send(EditorCommand::DeleteStep(position)))>"×"</button>
+                <button
+                    data-do="step-edit"
+                    aria-label=format!("Edit step {number}")
+                    on:click=act(move || send(EditorCommand::EditStep(position)))
+                >
+                    "Edit"
+                </button>
+                <button
+                    data-do="step-delete"
+                    aria-label=format!("Delete step {number}")
+                    on:click=act(move || send(EditorCommand::DeleteStep(position)))
+                >
+                    "×"
+                </button>
             </li>
         }
     })

@@ -20,16 +20,17 @@ use crate::views::common::widgets::{self, act, pressed};
 /// The button that shows or hides the gallery.
 #[component]
 pub(crate) fn LearnButton() -> impl IntoView {
-    let toggle = act(|| {
-        if learning().shows_gallery.get_untracked() {
-            close()
-        } else {
-            open()
-        }
-    });
+    let toggle = act(|| if learning().shows_gallery.get_untracked() { close() } else { open() });
     view! {
-        <button class="learn" aria-controls="gallery" aria-expanded=|| pressed(learning().shows_gallery.get())
-            title="Lessons, situations and challenges" on:click=toggle>"Learn"</button>
+        <button
+            class="learn"
+            aria-controls="gallery"
+            aria-expanded=|| pressed(learning().shows_gallery.get())
+            title="Lessons, situations and challenges"
+            on:click=toggle
+        >
+            "Learn"
+        </button>
     }
 }
 
@@ -78,7 +79,14 @@ pub(crate) fn Gallery() -> impl IntoView {
         }
     });
     view! {
-        <section id="gallery" class="gallery" aria-label="Learn" tabindex="-1" hidden=|| !learning().shows_gallery.get() on:keydown=escape>
+        <section
+            id="gallery"
+            class="gallery"
+            aria-label="Learn"
+            tabindex="-1"
+            hidden=|| !learning().shows_gallery.get()
+            on:keydown=escape
+        >
             {question_views::slot(|views| (views.gallery)())}
         </section>
     }

@@ -48,37 +48,85 @@ pub(crate) fn LessonPanel() -> impl IntoView {
     view! {
         <section class="panel lesson" aria-label="Lesson" hidden=|| learning().lesson.read().is_none()>
             <div class="lesson-head">
-                <b data-own-text="" title=lesson_text(|view| view.about.title.clone())>{lesson_text(|view| view.about.title.clone())}</b>
+                <b data-own-text="" title=lesson_text(|view| view.about.title.clone())>
+                    {lesson_text(|view| view.about.title.clone())}
+                </b>
                 <span class="num" hidden=lesson_flag(|view| view.about.steps == 1 && view.dare().is_none())>
-                    {lesson_text(|view| dare::move_count(view).unwrap_or_else(|| format!("{} of {}", view.bookmark.step + 1, view.about.steps)))}
+                    {lesson_text(|view| {
+                        dare::move_count(view)
+                            .unwrap_or_else(|| format!("{} of {}", view.bookmark.step + 1, view.about.steps))
+                    })}
                 </span>
                 <HallButton />
-                <button class="close" aria-label="Close the lesson" title="Your place is kept" on:click=close>"×"</button>
+                <button class="close" aria-label="Close the lesson" title="Your place is kept" on:click=close>
+                    "×"
+                </button>
             </div>
             <div class="lesson-body" tabindex="0" role="group" aria-labelledby="step-title">
-                <h2 id="step-title" data-own-text="">{lesson_text(|view| view.title.clone())}</h2>
-                <div aria-live="polite" data-waits=flag(|model| model.tells_step())>{list(Box::new(move || { let (_, best) = best.get(); with_lesson(|view| parts(view, best.as_ref())) }))}</div>
-                <p class="how" hidden=flag(|model| !model.tells_step())>"First, watch what happens. The text follows."</p>
+                <h2 id="step-title" data-own-text="">
+                    {lesson_text(|view| view.title.clone())}
+                </h2>
+                <div aria-live="polite" data-waits=flag(|model| model.tells_step())>
+                    {list(
+                        Box::new(move || {
+                            let (_, best) = best.get();
+                            with_lesson(|view| parts(view, best.as_ref()))
+                        }),
+                    )}
+                </div>
+                <p class="how" hidden=flag(|model| !model.tells_step())>
+                    "First, watch what happens. The text follows."
+                </p>
                 {dare::progress()}
                 <p class="how lesson-features">
-                    <span class="warn" data-word="ablated" hidden=lesson_flag(|view| view.is_live || !is_rule_off())>"rule off"</span>
-                    <span class="warn" hidden=lesson_flag(|view| view.edits.is_empty())>"edited"</span>
+                    <span class="warn" data-word="ablated" hidden=lesson_flag(|view| view.is_live || !is_rule_off())>
+                        "rule off"
+                    </span>
+                    <span class="warn" hidden=lesson_flag(|view| view.edits.is_empty())>
+                        "edited"
+                    </span>
                     <span data-word="extension">{lesson_text(extensions)}</span>
                 </p>
                 <p class="lesson-tools">
-                    <button data-do="lesson-restart" on:click=sending(LearnRequest::Restart)>"Start again"</button>
-                    <button data-do="lesson-live" hidden=lesson_flag(|view| view.task.is_some() || view.is_elsewhere || view.about.is_edited || !view.edits.is_empty() || is_rule_off())
+                    <button data-do="lesson-restart" on:click=sending(LearnRequest::Restart)>
+                        "Start again"
+                    </button>
+                    <button
+                        data-do="lesson-live"
+                        hidden=lesson_flag(|view| {
+                            view.task.is_some() || view.is_elsewhere || view.about.is_edited || !view.edits.is_empty()
+                                || is_rule_off()
+                        })
                         title="Start Web Workers in this very state, beside your own cluster"
-                        on:click=request(|| Request::Ask(ConfirmableAction::GoLive))>"Run it live"</button>
+                        on:click=request(|| Request::Ask(ConfirmableAction::GoLive))
+                    >
+                        "Run it live"
+                    </button>
                     {share_button("lesson-link", "Copy link", LinkUse::Address)}
                     {share_button("lesson-embed", "Copy embed code", LinkUse::Frame)}
-                    <a href=lesson_text(|view| view.about.source.clone()) title=lesson_text(|view| view.about.source.clone()) target="_blank"
-                        rel="noreferrer" hidden=lesson_flag(|view| view.about.source.is_empty())>"Read the report"</a>
-                    <span hidden=lesson_flag(|view| view.about.paper.is_empty())><span>"Raft paper"</span>", "<span>{lesson_text(|view| view.about.paper.clone())}</span></span>
+                    <a
+                        href=lesson_text(|view| view.about.source.clone())
+                        title=lesson_text(|view| view.about.source.clone())
+                        target="_blank"
+                        rel="noreferrer"
+                        hidden=lesson_flag(|view| view.about.source.is_empty())
+                    >
+                        "Read the report"
+                    </a>
+                    <span hidden=lesson_flag(|view| view.about.paper.is_empty())>
+                        <span>"Raft paper"</span>
+                        ", "
+                        <span>{lesson_text(|view| view.about.paper.clone())}</span>
+                    </span>
                 </p>
             </div>
-            <div class="lesson-status" role="status"><p class="lesson-note" hidden=lesson_flag(|view| note(view).is_empty())>{lesson_text(note)}</p></div>
-            <Foot /><DareFoot />
+            <div class="lesson-status" role="status">
+                <p class="lesson-note" hidden=lesson_flag(|view| note(view).is_empty())>
+                    {lesson_text(note)}
+                </p>
+            </div>
+            <Foot />
+            <DareFoot />
         </section>
         {opening::sign()}
     }
@@ -87,12 +135,7 @@ pub(crate) fn LessonPanel() -> impl IntoView {
 #[component]
 fn Foot() -> impl IntoView {
     let is_challenge = |view: &LessonView| view.about.kind == LessonKind::Challenge;
-    let can_undo = |view: &LessonView| {
-        view.task
-            .iter()
-            .flat_map(|task| &task.score)
-            .any(|score| score.can_undo)
-    };
+    let can_undo = |view: &LessonView| view.task.iter().flat_map(|task| &task.score).any(|score| score.can_undo);
     let is_last = |view: &LessonView| view.bookmark.step + 1 == view.about.steps && !is_asking(view);
     let emphasis = |is_next: bool| if is_next { "on" } else { "" }.to_owned();
     let next_name = move |view: &LessonView| match (is_last(view), is_done(view)) {
@@ -118,15 +161,38 @@ fn Foot() -> impl IntoView {
     });
     view! {
         <div class="lesson-foot" hidden=lesson_flag(|view| view.dare().is_some())>
-            <button data-do="lesson-back" hidden=lesson_flag(is_challenge) disabled=lesson_flag(|view| view.bookmark.step == 0)
-                on:click=act(|| turn(-1))>"Back"</button>
-            <button data-do="lesson-undo" hidden=lesson_flag(move |view| !is_challenge(view))
-                aria-disabled=lesson_text(move |view| pressed(!can_undo(view))) on:click=sending(LearnRequest::Undo)>"Undo"</button>
-            <button data-do="lesson-again" class=lesson_text(move |view| emphasis(view.is_elsewhere))
-                disabled=lesson_flag(|view| view.task.is_some() && !view.is_elsewhere) on:click=act(|| turn(0))>
+            <button
+                data-do="lesson-back"
+                hidden=lesson_flag(is_challenge)
+                disabled=lesson_flag(|view| view.bookmark.step == 0)
+                on:click=act(|| turn(-1))
+            >
+                "Back"
+            </button>
+            <button
+                data-do="lesson-undo"
+                hidden=lesson_flag(move |view| !is_challenge(view))
+                aria-disabled=lesson_text(move |view| pressed(!can_undo(view)))
+                on:click=sending(LearnRequest::Undo)
+            >
+                "Undo"
+            </button>
+            <button
+                data-do="lesson-again"
+                class=lesson_text(move |view| emphasis(view.is_elsewhere))
+                disabled=lesson_flag(|view| view.task.is_some() && !view.is_elsewhere)
+                on:click=act(|| turn(0))
+            >
                 {lesson_text(|view| if view.is_elsewhere { "Return to step" } else { "Replay" }.to_owned())}
             </button>
-            <button data-do="lesson-next" class=lesson_text(move |view| emphasis(is_done(view) && !awaits_goal(view) && !view.is_elsewhere) + if is_last(view) { " leaves" } else { "" }) on:click=next>
+            <button
+                data-do="lesson-next"
+                class=lesson_text(move |view| {
+                    emphasis(is_done(view) && !awaits_goal(view) && !view.is_elsewhere)
+                        + if is_last(view) { " leaves" } else { "" }
+                })
+                on:click=next
+            >
                 {text(move |_| with_lesson(next_name).to_owned())}
             </button>
         </div>
@@ -174,11 +240,7 @@ fn extensions(view: &LessonView) -> String {
     }
     let variant = Variant {
         features: view.features,
-        rules: if view.is_live {
-            model.live().rules
-        } else {
-            model.panel().ablation.rules
-        },
+        rules: if view.is_live { model.live().rules } else { model.panel().ablation.rules },
         is_edited: !view.edits.is_empty(),
         is_live: view.is_live,
     };
@@ -225,7 +287,11 @@ fn go_on() {
 fn share_button(name: &'static str, label: &'static str, purpose: LinkUse) -> impl IntoView {
     let base64 = || with_lesson(|_| model().link_of_own_lesson().cloned());
     let copy = act(move || own_lessons::copy_lesson_link(untrack(base64).flatten(), purpose));
-    view! { <button data-do=name hidden=move || base64().is_none() on:click=copy>{label}</button> }
+    view! {
+        <button data-do=name hidden=move || base64().is_none() on:click=copy>
+            {label}
+        </button>
+    }
 }
 
 /// Shows an earlier or a later step, or the same one again.
@@ -252,17 +318,11 @@ fn parts(view: &LessonView, best: Option<&Solution>) -> Vec<Item> {
 /// Returns a text from the lesson's file. `place` tells equal texts apart.
 fn paragraph(position: usize, class: &'static str, text: &str) -> Item {
     let text = text.to_owned();
-    item(
-        format!("{position} {class} {text}"),
-        move || view! { <p class=class>{explained(&text)}</p> },
-    )
+    item(format!("{position} {class} {text}"), move || view! { <p class=class>{explained(&text)}</p> })
 }
 
 fn with_lesson<T: Default>(look: impl Fn(&LessonView) -> T) -> T {
-    learning()
-        .lesson
-        .with(|view| view.as_ref().map(look))
-        .unwrap_or_default()
+    learning().lesson.with(|view| view.as_ref().map(look)).unwrap_or_default()
 }
 
 fn lesson_text(look: impl Fn(&LessonView) -> String + Send + 'static) -> Text {

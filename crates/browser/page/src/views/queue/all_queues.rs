@@ -18,25 +18,20 @@ use crate::views::common::widgets::{self, Item, item, list};
 pub(super) fn AllQueues() -> impl IntoView {
     let (is_open, chosen) = (RwSignal::new(false), RwSignal::new(None));
     let rows = list(Box::new(move || {
-        if is_open.get() {
-            Source::Page.read(|screen| rows(screen.cluster, chosen.get()))
-        } else {
-            Vec::new()
-        }
+        if is_open.get() { Source::Page.read(|screen| rows(screen.cluster, chosen.get())) } else { Vec::new() }
     }));
-    let nodes = list(Box::new(|| {
-        (1..=signals().shown_members.get() as u8)
-            .map(NodeId)
-            .map(widgets::node_option)
-            .collect()
-    }));
+    let nodes =
+        list(Box::new(|| (1..=signals().shown_members.get() as u8).map(NodeId).map(widgets::node_option).collect()));
     let toggle = widgets::on(move |event: Event| is_open.set(event_target::<Element>(&event).has_attribute("open")));
     let choose = widgets::on(move |event: Event| chosen.set(event_target_value(&event).parse().ok().map(NodeId)));
     view! {
         <details class="all-queues" name="queue-lists" on:toggle=toggle>
             <summary>"All queues"</summary>
             <div class="queues" tabindex="0" role="group" aria-label="Items of the queues">
-                <select aria-label="Whose queues" on:change=choose><option value="">"leader"</option>{nodes}</select>
+                <select aria-label="Whose queues" on:change=choose>
+                    <option value="">"leader"</option>
+                    {nodes}
+                </select>
                 {rows}
             </div>
         </details>
@@ -73,19 +68,15 @@ fn origin(node: &Node) -> String {
 }
 
 fn row(queue: QueueSummary, node: NodeId) -> Item {
-    let name = if queue.label == load::LABEL {
-        "Load's queue".to_owned()
-    } else {
-        format!("label {}", queue.label)
-    };
-    item(
-        format!("{node} {name} {} {} {:?}", queue.qid, queue.size, queue.items),
-        move || {
-            let (qid, empty) = (format!("id {}", queue.qid), (queue.size == 0).then_some("empty"));
-            let items = list(Box::new(move || {
-                item_views(Some(&queue), Some(node), queue.items.len() + 3)
-            }));
-            view! { <div class="q"><b>{name}" "<span>{qid}</span></b><span class="queue-items">{items}{empty}</span></div> }
-        },
-    )
+    let name = if queue.label == load::LABEL { "Load's queue".to_owned() } else { format!("label {}", queue.label) };
+    item(format!("{node} {name} {} {} {:?}", queue.qid, queue.size, queue.items), move || {
+        let (qid, empty) = (format!("id {}", queue.qid), (queue.size == 0).then_some("empty"));
+        let items = list(Box::new(move || item_views(Some(&queue), Some(node), queue.items.len() + 3)));
+        view! {
+            <div class="q">
+                <b>{name}" "<span>{qid}</span></b>
+                <span class="queue-items">{items}{empty}</span>
+            </div>
+        }
+    })
 }

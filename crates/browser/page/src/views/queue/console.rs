@@ -149,24 +149,52 @@ pub(crate) fn Console() -> impl IntoView {
         <FoldButton part=Part::Queue title="All operations, their results, and a load" />
         <div class="cmd">
             <PushPop />
-            <input node_ref=input aria-label="Command" placeholder=text(|model| if model.is_unfolded(Part::Queue) || model.shows_lesson() { "a command" } else { "your number" }.to_owned()) autocomplete="off" autocapitalize="off"
-                spellcheck="false" aria-describedby="command-hint"
-                on:input=widgets::on(move |event| line.set(event_target_value(&event))) on:keydown=widgets::on(on_key)
-                on:paste=widgets::on(paste) />
+            <input
+                node_ref=input
+                aria-label="Command"
+                placeholder=text(|model| {
+                    if model.is_unfolded(Part::Queue) || model.shows_lesson() { "a command" } else { "your number" }
+                        .to_owned()
+                })
+                autocomplete="off"
+                autocapitalize="off"
+                spellcheck="false"
+                aria-describedby="command-hint"
+                on:input=widgets::on(move |event| line.set(event_target_value(&event)))
+                on:keydown=widgets::on(on_key)
+                on:paste=widgets::on(paste)
+            />
             {shown}
-            <button class="run" on:click=act(run)>"Run"</button>
+            <button class="run" on:click=act(run)>
+                "Run"
+            </button>
         </div>
         <div class="op-buttons" role="group" aria-label="Operations">
-            {Operation::HELP.iter().map(|help| view! {
-                <button title=format!("{} — {}", help.usage, help.help) on:click=act(move || put(example(help)))>{help.name}</button>
-            }).collect_view()}
+            {Operation::HELP
+                .iter()
+                .map(|help| {
+                    view! {
+                        <button
+                            title=format!("{} — {}", help.usage, help.help)
+                            on:click=act(move || put(example(help)))
+                        >
+                            {help.name}
+                        </button>
+                    }
+                })
+                .collect_view()}
         </div>
-        <div class="queue-lists"><AllQueues /><Load /></div>
+        <div class="queue-lists">
+            <AllQueues />
+            <Load />
+        </div>
         <Results at_end />
         <MoreOperations />
         <RunCalls />
         <UnderWay />
-        <p class="hint" id="command-hint">{hint}</p>
+        <p class="hint" id="command-hint">
+            {hint}
+        </p>
         <Completions line focus />
     }
 }
@@ -192,13 +220,30 @@ fn Completions(line: RwSignal<String>, focus: impl Fn() + Copy + Send + Sync + '
         <div class="completions" aria-hidden="true">
             {move || {
                 let typed = line.get();
-                let found =
-                    if typed.is_empty() { Vec::new() } else { command_line::completions(&typed, &queues(&model())) };
-                found.into_iter().filter(|found| found.line != typed).take(COMPLETIONS_SHOWN_MAX).map(|found| view! {
-                    <button tabindex="-1" title=found.help on:click=act(move || { line.set(found.line.clone()); focus(); })>
-                        {found.word}
-                    </button>
-                }).collect_view()
+                let found = if typed.is_empty() {
+                    Vec::new()
+                } else {
+                    command_line::completions(&typed, &queues(&model()))
+                };
+                found
+                    .into_iter()
+                    .filter(|found| found.line != typed)
+                    .take(COMPLETIONS_SHOWN_MAX)
+                    .map(|found| {
+                        view! {
+                            <button
+                                tabindex="-1"
+                                title=found.help
+                                on:click=act(move || {
+                                    line.set(found.line.clone());
+                                    focus();
+                                })
+                            >
+                                {found.word}
+                            </button>
+                        }
+                    })
+                    .collect_view()
             }}
         </div>
     }
@@ -212,9 +257,7 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
     let is_sorted = RwSignal::new(false);
     // A lesson has a cluster of its own, except in a task for the live one.
     let lesson = Memo::new(|_| {
-        learning()
-            .lesson
-            .with(|view| view.as_ref().filter(|view| !view.is_live).map(|view| view.name.clone()))
+        learning().lesson.with(|view| view.as_ref().filter(|view| !view.is_live).map(|view| view.name.clone()))
     });
     let run = Memo::new(|_| {
         signals().changes.track();
@@ -249,11 +292,7 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
     let sort = act(move || {
         is_sorted.update(|is_sorted| *is_sorted = !*is_sorted);
         if let Some(list) = list.get_untracked() {
-            list.set_scroll_top(if is_sorted.get_untracked() {
-                0
-            } else {
-                list.scroll_height()
-            });
+            list.set_scroll_top(if is_sorted.get_untracked() { 0 } else { list.scroll_height() });
         }
     });
     // Shows the newest line, unless the person reads an older one.
@@ -283,20 +322,30 @@ fn Results(at_end: StoredValue<bool>) -> impl IntoView {
     });
     view! {
         <div class="results-order" hidden=flag(move |_| results.with(|results| results.len() < 2))>
-            <button data-do="sort-results" aria-pressed=text(move |_| widgets::pressed(is_sorted.get())) on:click=sort>"Slowest first"</button>
+            <button data-do="sort-results" aria-pressed=text(move |_| widgets::pressed(is_sorted.get())) on:click=sort>
+                "Slowest first"
+            </button>
         </div>
-        <div class="results num" role="log" aria-label="Results" node_ref=list on:scroll=scrolled
-            tabindex=text(move |_| if results.with(|results| results.is_empty()) { "-1" } else { "0" }.to_owned())><ol>
-            <li class="empty" hidden=flag(move |_| results.with(|results| !results.is_empty()))>
-                "Each operation gets a line here, with its answer and its time."
-            </li>
-            <li class="empty" hidden=flag(|_| signals().errors_removed.get() == 0)>
-                {text(|_| format!("{} older errors were removed", signals().errors_removed.get()))}
-            </li>
-            <For each=lines key=|line| (line.number, line.outcome.is_some()) let:line>
-                <Line line />
-            </For>
-        </ol></div>
+        <div
+            class="results num"
+            role="log"
+            aria-label="Results"
+            node_ref=list
+            on:scroll=scrolled
+            tabindex=text(move |_| if results.with(|results| results.is_empty()) { "-1" } else { "0" }.to_owned())
+        >
+            <ol>
+                <li class="empty" hidden=flag(move |_| results.with(|results| !results.is_empty()))>
+                    "Each operation gets a line here, with its answer and its time."
+                </li>
+                <li class="empty" hidden=flag(|_| signals().errors_removed.get() == 0)>
+                    {text(|_| format!("{} older errors were removed", signals().errors_removed.get()))}
+                </li>
+                <For each=lines key=|line| (line.number, line.outcome.is_some()) let:line>
+                    <Line line />
+                </For>
+            </ol>
+        </div>
     }
 }
 
@@ -316,11 +365,7 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
             }
             if outcome.tries > 1 {
                 let leaders: Vec<String> = outcome.leaders.iter().map(u8::to_string).collect();
-                meta = format!(
-                    "sent {} times, to Node {} · {meta}",
-                    outcome.tries,
-                    leaders.join(", then ")
-                );
+                meta = format!("sent {} times, to Node {} · {meta}", outcome.tries, leaders.join(", then "));
             }
             let explained = explain_creation(&line).filter(|_| !model().is_unfolded(Part::Queue));
             (class, explained.unwrap_or_else(|| outcome.text.clone()), meta)
@@ -328,13 +373,18 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
     };
     let (whole, short) = (line.line.clone(), short_name(&line));
     let name = widgets::text(move |model| {
-        short
-            .clone()
-            .filter(|_| !model.is_unfolded(Part::Queue))
-            .unwrap_or_else(|| whole.clone())
+        short.clone().filter(|_| !model.is_unfolded(Part::Queue)).unwrap_or_else(|| whole.clone())
     });
     view! {
-        <li class=class data-why=why::of_result(&line)><span class="line" data-own-text="">{name}</span><span class="text">{text}</span><span class="meta" data-word=word>{meta}</span></li>
+        <li class=class data-why=why::of_result(&line)>
+            <span class="line" data-own-text="">
+                {name}
+            </span>
+            <span class="text">{text}</span>
+            <span class="meta" data-word=word>
+                {meta}
+            </span>
+        </li>
     }
 }
 
@@ -342,9 +392,9 @@ fn Line(line: Arc<ResultLine>) -> impl IntoView {
 fn short_name(line: &ResultLine) -> Option<String> {
     let (model, operation) = (model(), command_line::parse(&line.line).ok()?);
     match &operation {
-        Operation::Write(Write::CreateQueue { label }) => model
-            .is_own_label(*label)
-            .then(|| translated(&story::call_name(&operation))),
+        Operation::Write(Write::CreateQueue { label }) => {
+            model.is_own_label(*label).then(|| translated(&story::call_name(&operation)))
+        }
         Operation::Write(Write::PushAll { .. }) => None,
         _ => (operation.qid() == Some(QueueId(1)) && queues(&model).len() <= 1).then(|| story::call_name(&operation)),
     }
@@ -394,10 +444,7 @@ fn example(help: &OperationHelp) -> String {
         Argument::Qid => qid.0.to_string(),
         Argument::Item => "42".to_owned(),
     });
-    iter::once(help.name.to_owned())
-        .chain(words)
-        .collect::<Vec<_>>()
-        .join(" ")
+    iter::once(help.name.to_owned()).chain(words).collect::<Vec<_>>().join(" ")
 }
 
 fn restored() -> History {

@@ -17,13 +17,7 @@ use crate::views::common::canvas;
 use crate::views::common::widgets::text;
 
 /// The labels below the chart, with their times in milliseconds.
-const TICKS: [(f64, &str); 5] = [
-    (1.0, "1 ms"),
-    (10.0, "10"),
-    (100.0, "100"),
-    (1_000.0, "1 s"),
-    (10_000.0, "10 s"),
-];
+const TICKS: [(f64, &str); 5] = [(1.0, "1 ms"), (10.0, "10"), (100.0, "100"), (1_000.0, "1 s"), (10_000.0, "10 s")];
 
 /// The chart of the first two of these results.
 #[component]
@@ -48,11 +42,22 @@ pub(crate) fn Latencies(outcomes: Memo<Vec<LoadResult>>) -> impl IntoView {
         });
     });
     view! {
-        <canvas node_ref=canvas class="latencies" role="img" aria-label=text(move |_| outcomes.with(|outcomes| describe(outcomes)))></canvas>
-        <p class="hint" aria-hidden="true">"response times"{text(move |_| match outcomes.with(Vec::len) {
-            0 | 1 => "",
-            _ => " · line: previous load",
-        }.to_owned())}</p>
+        <canvas
+            node_ref=canvas
+            class="latencies"
+            role="img"
+            aria-label=text(move |_| outcomes.with(|outcomes| describe(outcomes)))
+        ></canvas>
+        <p class="hint" aria-hidden="true">
+            "response times"
+            {text(move |_| {
+                match outcomes.with(Vec::len) {
+                    0 | 1 => "",
+                    _ => " · line: previous load",
+                }
+                    .to_owned()
+            })}
+        </p>
     }
 }
 
@@ -63,12 +68,7 @@ fn describe(outcomes: &[LoadResult]) -> String {
     };
     let fullest = last.shares.steps().max_by(|(_, one), (_, other)| one.total_cmp(other));
     let fullest = fullest.map_or_default(|(span, share)| {
-        format!(
-            ": {:.0} % within {:.0} to {:.0} ms",
-            share * 100.0,
-            span.start,
-            span.end
-        )
+        format!(": {:.0} % within {:.0} to {:.0} ms", share * 100.0, span.start, span.end)
     });
     format!("Response times of the last load{fullest}")
 }
@@ -83,36 +83,22 @@ fn draw(canvas: &HtmlCanvasElement, last: &Shares, before: Option<&Shares>) -> O
     let most = before.map_or(0.0, Shares::most).max(last.most()).max(0.01);
     let all = CanvasBackend::with_canvas_object(canvas.clone())?.into_drawing_area();
     let mut builder = ChartBuilder::on(&all);
-    builder
-        .margin_left(px(14.0))
-        .margin_right(px(8.0))
-        .margin_top(px(4.0))
-        .margin_bottom(px(15.0));
+    builder.margin_left(px(14.0)).margin_right(px(8.0)).margin_top(px(4.0)).margin_bottom(px(15.0));
     let chart = builder.build_cartesian_2d(SHOWN_MS.log_scale(), 0.0..most).ok()?;
     let plot = chart.plotting_area();
     let line = ink.mix(0.35).stroke_width(px(1.0));
-    plot.draw(&PathElement::new([(SHOWN_MS.start, 0.0), (SHOWN_MS.end, 0.0)], line))
-        .ok()?;
+    plot.draw(&PathElement::new([(SHOWN_MS.start, 0.0), (SHOWN_MS.end, 0.0)], line)).ok()?;
     for (span, share) in last.steps() {
-        plot.draw(&Rectangle::new(
-            [(span.start, 0.0), (span.end, share)],
-            accent.mix(0.6).filled(),
-        ))
-        .ok()?;
+        plot.draw(&Rectangle::new([(span.start, 0.0), (span.end, share)], accent.mix(0.6).filled())).ok()?;
     }
     if let Some(before) = before {
-        let stairs = before
-            .steps()
-            .flat_map(|(span, share)| [(span.start, share), (span.end, share)]);
-        plot.draw(&PathElement::new(stairs.collect::<Vec<_>>(), ink.stroke_width(px(1.5))))
-            .ok()?;
+        let stairs = before.steps().flat_map(|(span, share)| [(span.start, share), (span.end, share)]);
+        plot.draw(&PathElement::new(stairs.collect::<Vec<_>>(), ink.stroke_width(px(1.5)))).ok()?;
     }
     for (ms, name) in TICKS {
         let (x, y) = plot.map_coordinate(&(ms, 0.0));
-        let style = ("system-ui, sans-serif", 10.0 * scale)
-            .into_font()
-            .color(&ink)
-            .pos(Pos::new(HPos::Center, VPos::Top));
+        let style =
+            ("system-ui, sans-serif", 10.0 * scale).into_font().color(&ink).pos(Pos::new(HPos::Center, VPos::Top));
         all.draw(&Text::new(name, (x, y + px(3.0) as i32), style)).ok()?;
     }
     all.present().ok()
@@ -120,9 +106,7 @@ fn draw(canvas: &HtmlCanvasElement, last: &Shares, before: Option<&Shares>) -> O
 
 /// Parses a colour in the form that browsers return: `rgb(1, 2, 3)`.
 fn colour(text: &str) -> RGBColor {
-    let mut parts = text
-        .split(|letter: char| !letter.is_ascii_digit())
-        .filter_map(|part| part.parse().ok());
+    let mut parts = text.split(|letter: char| !letter.is_ascii_digit()).filter_map(|part| part.parse().ok());
     let mut part = || parts.next().unwrap_or(128);
     RGBColor(part(), part(), part())
 }

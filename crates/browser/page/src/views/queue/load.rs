@@ -47,35 +47,73 @@ pub(crate) fn Load() -> impl IntoView {
     };
     view! {
         <details class="load" name="queue-lists">
-            <summary>"Load" <span class="num">{text(move |_| if running.get() { summary(&numbers.get()) } else { String::new() })}</span></summary>
+            <summary>
+                "Load"
+                <span class="num">
+                    {text(move |_| if running.get() { summary(&numbers.get()) } else { String::new() })}
+                </span>
+            </summary>
             <div class="load-row">
-                {number(load::RATE, |plan| &mut plan.rate)}
-                {number(load::BATCH, |plan| &mut plan.batch)}
-                <select aria-label="Mix" on:change=widgets::on(move |event| {
-                    let chosen = event_target_value(&event).parse::<usize>().ok().and_then(|position| Mix::ALL.get(position));
-                    change(&|plan| plan.mix = chosen.map_or(Mix::Pushes, |(mix, _)| *mix));
-                })>
-                    {Mix::ALL.iter().enumerate().map(|(position, (this, name))| view! {
-                        <option value=position selected=*this == plan.get_untracked().mix>{*name}</option>
-                    }).collect_view()}
+                {number(load::RATE, |plan| &mut plan.rate)} {number(load::BATCH, |plan| &mut plan.batch)}
+                <select
+                    aria-label="Mix"
+                    on:change=widgets::on(move |event| {
+                        let chosen = event_target_value(&event)
+                            .parse::<usize>()
+                            .ok()
+                            .and_then(|position| Mix::ALL.get(position));
+                        change(&|plan| plan.mix = chosen.map_or(Mix::Pushes, |(mix, _)| *mix));
+                    })
+                >
+                    {Mix::ALL
+                        .iter()
+                        .enumerate()
+                        .map(|(position, (this, name))| {
+                            view! {
+                                <option value=position selected=*this == plan.get_untracked().mix>
+                                    {*name}
+                                </option>
+                            }
+                        })
+                        .collect_view()}
                 </select>
-                <button class=text(move |_| if running.get() { "on" } else { "" }.to_owned()) on:click=act(|| send(Command::Load(LoadCommand::StartOrStop)))>
+                <button
+                    class=text(move |_| if running.get() { "on" } else { "" }.to_owned())
+                    on:click=act(|| send(Command::Load(LoadCommand::StartOrStop)))
+                >
                     {text(move |_| if running.get() { "Stop load" } else { "Start load" }.to_owned())}
                 </button>
-                <button title="Repeat the load while every link loses 10 % of its messages" on:click=act(|| send(Command::Load(LoadCommand::StartWithLoss)))>"Again, 10 % loss"</button>
+                <button
+                    title="Repeat the load while every link loses 10 % of its messages"
+                    on:click=act(|| send(Command::Load(LoadCommand::StartWithLoss)))
+                >
+                    "Again, 10 % loss"
+                </button>
             </div>
             <p class="hint">"Each load gets a row of results when it stops."</p>
             <table class="outcomes" hidden=flag(move |_| outcomes.with(Vec::is_empty))>
-                <tr><th data-word="lost">"loss"</th><th>"delay"</th><th>"ops/s"</th><th>"p50"</th><th>"p95"</th><th title="Terms that began during the load">"elections"</th></tr>
+                <tr>
+                    <th data-word="lost">"loss"</th>
+                    <th>"delay"</th>
+                    <th>"ops/s"</th>
+                    <th>"p50"</th>
+                    <th>"p95"</th>
+                    <th title="Terms that began during the load">"elections"</th>
+                </tr>
                 <For each=move || outcomes.get() key=|outcome| outcome.number let:outcome>
                     <tr>
-                        <td>{format!("{} %", outcome.loss_percent)}</td><td>{format!("{} ms", outcome.delay_ms)}</td>
-                        <td>{format!("{:.0}", outcome.numbers.rate)}</td><td>{format!("{:.0} ms", outcome.numbers.p50_ms)}</td>
-                        <td>{format!("{:.0} ms", outcome.numbers.p95_ms)}</td><td>{outcome.elections.to_string()}</td>
+                        <td>{format!("{} %", outcome.loss_percent)}</td>
+                        <td>{format!("{} ms", outcome.delay_ms)}</td>
+                        <td>{format!("{:.0}", outcome.numbers.rate)}</td>
+                        <td>{format!("{:.0} ms", outcome.numbers.p50_ms)}</td>
+                        <td>{format!("{:.0} ms", outcome.numbers.p95_ms)}</td>
+                        <td>{outcome.elections.to_string()}</td>
                     </tr>
                 </For>
             </table>
-            <div hidden=flag(move |_| outcomes.with(Vec::is_empty))><Latencies outcomes /></div>
+            <div hidden=flag(move |_| outcomes.with(Vec::is_empty))>
+                <Latencies outcomes />
+            </div>
         </details>
     }
 }
@@ -89,17 +127,10 @@ fn follow<T: PartialEq + Send + Sync + 'static>(read: fn(&load::Load) -> T) -> M
 }
 
 fn summary(numbers: &Numbers) -> String {
-    let failed = if numbers.failed > 0 {
-        format!(" · {} failed", numbers.failed)
-    } else {
-        String::new()
-    };
+    let failed = if numbers.failed > 0 { format!(" · {} failed", numbers.failed) } else { String::new() };
     let loss = match signals().settings.with(|settings| settings.loss_percent) {
         0.0 => String::new(),
         percent => format!(" · {percent} % lost"),
     };
-    format!(
-        "{:.0} ops/s · p50 {:.0} · p95 {:.0} ms{failed}{loss}",
-        numbers.rate, numbers.p50_ms, numbers.p95_ms
-    )
+    format!("{:.0} ops/s · p50 {:.0} · p95 {:.0} ms{failed}{loss}", numbers.rate, numbers.p50_ms, numbers.p95_ms)
 }

@@ -35,20 +35,19 @@ pub(crate) fn item_views(queue: Option<&QueueSummary>, node: Option<NodeId>, box
             (Shown::Item(value), Some(queue)) => {
                 // The items after a number are the last ones.
                 let is_at_end = shown[..position].iter().any(|it| matches!(it, Shown::More(_)));
-                let place = if is_at_end {
-                    queue.items.len() + position - shown.len()
-                } else {
-                    position
-                };
+                let place = if is_at_end { queue.items.len() + position - shown.len() } else { position };
                 Some(why::of_item(*value, queue.qid, node) + &why::occurrence(&queue.items, place))
             }
             _ => None,
         };
         let equal_before = shown[..position].iter().filter(|other| *other == it).count();
-        item(
-            format!("{text} {equal_before} {question:?}"),
-            move || view! { <i class=class title=text.clone() data-why=question>{text.clone()}</i> },
-        )
+        item(format!("{text} {equal_before} {question:?}"), move || {
+            view! {
+                <i class=class title=text.clone() data-why=question>
+                    {text.clone()}
+                </i>
+            }
+        })
     };
     shown.iter().enumerate().map(element).collect()
 }
@@ -73,7 +72,11 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
             items.extend(missing.into_iter().take(2).map(|missing| {
                 let is_away = lost != Some(missing);
                 item(format!("{missing} {is_away}"), move || {
-                    view! { <s data-away=is_away title="This item was confirmed, but this copy of the queue lacks it">{missing.to_string()}</s> }
+                    view! {
+                        <s data-away=is_away title="This item was confirmed, but this copy of the queue lacks it">
+                            {missing.to_string()}
+                        </s>
+                    }
                 })
             }));
             items
@@ -82,9 +85,7 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
     let has_several = move |screen: &Screen| source.is_page() && queue_items::queues(screen.cluster).len() > 1;
     let choices = list(Box::new(move || {
         source.read(|screen| {
-            let all = queue_items::queues(screen.cluster)
-                .iter()
-                .filter(|_| has_several(screen));
+            let all = queue_items::queues(screen.cluster).iter().filter(|_| has_several(screen));
             all.map(|queue| choice(queue.qid)).collect()
         })
     }));
@@ -92,13 +93,8 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
     let departures = Memo::new(move |before: Option<&(Option<QueueSummary>, Option<Departure>)>| {
         let (earlier, last) = before.cloned().unwrap_or_default();
         let now = source.read(|screen| screen.queue().cloned());
-        let left = earlier
-            .zip(now.as_ref())
-            .and_then(|(earlier, now)| queue_items::left_item(&earlier, now));
-        (
-            now,
-            left.map(|item| (item, last.map_or(0, |(_, count)| count + 1))).or(last),
-        )
+        let left = earlier.zip(now.as_ref()).and_then(|(earlier, now)| queue_items::left_item(&earlier, now));
+        (now, left.map(|item| (item, last.map_or(0, |(_, count)| count + 1))).or(last))
     });
     let leaving = list(Box::new(move || {
         let left = departures.with(|(_, left)| *left);
@@ -118,11 +114,25 @@ pub(crate) fn QueueBox(source: Source) -> impl IntoView {
     view! {
         <div class="queue-box">
             <h3 hidden=source.flag(has_several)>{title}</h3>
-            <select aria-label="The queue" hidden=source.flag(move |screen| !has_several(screen)) on:change=choose>{choices}</select>
+            <select aria-label="The queue" hidden=source.flag(move |screen| !has_several(screen)) on:change=choose>
+                {choices}
+            </select>
             <div class="queue-track" hidden=source.flag(is_gone)>
-                {leaving}<div class="queue-items" on:click=widgets::on(move |event| if source.is_page() { show_all(&event) })>{items}</div>
+                {leaving}
+                <div
+                    class="queue-items"
+                    on:click=widgets::on(move |event| {
+                        if source.is_page() {
+                            show_all(&event)
+                        }
+                    })
+                >
+                    {items}
+                </div>
             </div>
-            <p class="queue-gone" hidden=source.flag(move |screen| !is_gone(screen))>"No node has the queue in memory. Only the logs are left."</p>
+            <p class="queue-gone" hidden=source.flag(move |screen| !is_gone(screen))>
+                "No node has the queue in memory. Only the logs are left."
+            </p>
         </div>
     }
 }
@@ -142,7 +152,11 @@ fn show_all(event: &web_sys::MouseEvent) {
 
 fn choice(qid: QueueId) -> Item {
     item(qid.to_string(), move || {
-        view! { <option value=qid.to_string() prop:selected=Source::Page.flag(move |screen| shown_qid(screen) == Some(qid))>{format!("Queue {qid}")}</option> }
+        view! {
+            <option value=qid.to_string() prop:selected=Source::Page.flag(move |screen| shown_qid(screen) == Some(qid))>
+                {format!("Queue {qid}")}
+            </option>
+        }
     })
 }
 
@@ -155,11 +169,23 @@ pub(crate) fn push_label(screen: &Screen) -> String {
 #[component]
 pub(crate) fn PushPop() -> impl IntoView {
     view! {
-        <button class="quick" data-do="push" title="Add an item at the end of the queue" on:click=act(|| send(Command::Push))>
+        <button
+            class="quick"
+            data-do="push"
+            title="Add an item at the end of the queue"
+            on:click=act(|| send(Command::Push))
+        >
             {Source::Page.text(push_label)}
         </button>
-        <button class="quick" data-do="pop" title="Take the oldest item out of the queue"
-            disabled=Source::Page.flag(|screen| shown_qid(screen).is_none()) on:click=act(|| send(Command::Pop))>"Pop"</button>
+        <button
+            class="quick"
+            data-do="pop"
+            title="Take the oldest item out of the queue"
+            disabled=Source::Page.flag(|screen| shown_qid(screen).is_none())
+            on:click=act(|| send(Command::Pop))
+        >
+            "Pop"
+        </button>
     }
 }
 
@@ -168,11 +194,26 @@ pub(crate) fn PushPop() -> impl IntoView {
 pub(crate) fn MoreOperations() -> impl IntoView {
     view! {
         // Safari gives a button no focus, so it would disappear before the click.
-        <div class="more-operations" data-early=flag(|model| !model.has_person_acted())
-            on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default())>
-            <button data-do="size" title="Ask how many items the queue has"
-                disabled=Source::Page.flag(|screen| shown_qid(screen).is_none()) on:click=act(|| send(Command::AskSize))>"Size"</button>
-            <button data-do="new-queue" title="Create an empty queue, and show it" on:click=act(|| send(Command::NewQueue))>"New queue"</button>
+        <div
+            class="more-operations"
+            data-early=flag(|model| !model.has_person_acted())
+            on:mousedown=widgets::on(|event: web_sys::MouseEvent| event.prevent_default())
+        >
+            <button
+                data-do="size"
+                title="Ask how many items the queue has"
+                disabled=Source::Page.flag(|screen| shown_qid(screen).is_none())
+                on:click=act(|| send(Command::AskSize))
+            >
+                "Size"
+            </button>
+            <button
+                data-do="new-queue"
+                title="Create an empty queue, and show it"
+                on:click=act(|| send(Command::NewQueue))
+            >
+                "New queue"
+            </button>
         </div>
     }
 }

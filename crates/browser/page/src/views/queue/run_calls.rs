@@ -16,13 +16,26 @@ pub(crate) fn RunCalls() -> impl IntoView {
         signals().version.track();
         let calls = model.shown().moment.as_ref().map(|moment| moment.calls.clone());
         let items = calls.into_iter().flatten().enumerate().map(|(position, (text, answered))| {
-            item(format!("{position} {text} {answered:?}"), move || view! {
-                <button class="run-call" data-why=why::of_call(answered) disabled=answered.is_none() title="Show the instant of the answer" on:click=request(move || Request::LookAt(answered))>
-                    <span>{text}</span><small>{answered.map(clock)}</small>
-                </button>
+            item(format!("{position} {text} {answered:?}"), move || {
+                view! {
+                    <button
+                        class="run-call"
+                        data-why=why::of_call(answered)
+                        disabled=answered.is_none()
+                        title="Show the instant of the answer"
+                        on:click=request(move || Request::LookAt(answered))
+                    >
+                        <span>{text}</span>
+                        <small>{answered.map(clock)}</small>
+                    </button>
+                }
             })
         });
         items.collect()
     }));
-    view! { <div class="run-calls mono" role="group" aria-label="Calls in the shown run">{calls}</div> }
+    view! {
+        <div class="run-calls mono" role="group" aria-label="Calls in the shown run">
+            {calls}
+        </div>
+    }
 }

@@ -25,11 +25,7 @@ impl Room {
     /// Measures the nodes with their words, and the further elements of a selector.
     pub(crate) fn around(ring: &web_sys::Element, selector: &str) -> Room {
         let mut room = Room::default();
-        room.avoid(
-            ring,
-            ring,
-            &format!(".node, .node-name, .node-term, .node-caption, .node-tags, {selector}"),
-        );
+        room.avoid(ring, ring, &format!(".node, .node-name, .node-term, .node-caption, .node-tags, {selector}"));
         room
     }
 
@@ -45,11 +41,7 @@ impl Room {
         for element in browser::find_all(parent, selector) {
             let it = element.get_bounding_client_rect();
             let half = (it.width() / 2.0, it.height() / 2.0);
-            let times = if element.class_list().contains("node") {
-                WITH_ARC
-            } else {
-                1.0
-            };
+            let times = if element.class_list().contains("node") { WITH_ARC } else { 1.0 };
             if half.0 > 0.0 {
                 self.taken.push((
                     (it.left() - stage.left() + half.0, it.top() - stage.top() + half.1),
@@ -68,10 +60,7 @@ impl Room {
         reach: f64,
         is_allowed: &dyn Fn(Point) -> bool,
     ) -> bool {
-        let _ = element
-            .unchecked_ref::<web_sys::HtmlElement>()
-            .style()
-            .remove_property("transform");
+        let _ = element.unchecked_ref::<web_sys::HtmlElement>().style().remove_property("transform");
         let space = ring.parent_element().unwrap_or_else(|| ring.clone());
         let [stage, space, it] = [ring, &space, element].map(web_sys::Element::get_bounding_client_rect);
         let half = (it.width() / 2.0, it.height() / 2.0);
@@ -89,11 +78,7 @@ impl Room {
             element,
             "transform",
             place.map(|(x, y)| {
-                format!(
-                    "translate({}px, {}px)",
-                    (x - wanted.0).round() as i32,
-                    (y - wanted.1).round() as i32
-                )
+                format!("translate({}px, {}px)", (x - wanted.0).round() as i32, (y - wanted.1).round() as i32)
             }),
         )
     }
@@ -136,9 +121,7 @@ impl Room {
 /// Sets a style that moves an element, or notes that it has no place. Returns whether its place or its size has changed.
 pub(crate) fn shift(element: &web_sys::Element, property: &str, value: Option<String>) -> bool {
     let style = element.unchecked_ref::<web_sys::HtmlElement>().style();
-    let placed = value
-        .as_ref()
-        .map(|value| format!("{value} {} {}", element.client_width(), element.client_height()));
+    let placed = value.as_ref().map(|value| format!("{value} {} {}", element.client_width(), element.client_height()));
     let is_new = placed != element.get_attribute("data-placed");
     let _ = style.set_property(property, value.as_deref().unwrap_or_default());
     let _ = match placed {

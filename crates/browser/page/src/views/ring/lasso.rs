@@ -130,10 +130,7 @@ fn finish_line(event: &PointerEvent) {
     HAS_DRAWN.set(true);
     let model = model();
     let members = model.shown().members();
-    let around: Vec<bool> = members
-        .iter()
-        .map(|id| is_around(&stroke.line, centre_of(*id, members.len())))
-        .collect();
+    let around: Vec<bool> = members.iter().map(|id| is_around(&stroke.line, centre_of(*id, members.len()))).collect();
     let crosses = |one: usize, other: usize| around[one] != around[other];
     let are_cut = {
         let cluster = model.shown();

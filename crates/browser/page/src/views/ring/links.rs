@@ -24,24 +24,17 @@ fn partitions(count: usize) -> Vec<(String, Reach)> {
     let mut found: Vec<(String, Reach)> = vec![("All reach all".to_owned(), |_, _, _, _| true)];
     let (smaller, larger) = (count / 2, count - count / 2);
     if smaller > 1 {
-        let leads = if smaller < larger {
-            ", leader in the smaller part"
-        } else {
-            ""
-        };
+        let leads = if smaller < larger { ", leader in the smaller part" } else { "" };
         found.push((format!("Split {larger}–{smaller}{leads}"), in_halves));
     }
     if count > 1 {
-        found.push(("Leader alone".to_owned(), |one, other, _, leader| {
-            one != leader && other != leader
-        }));
+        found.push(("Leader alone".to_owned(), |one, other, _, leader| one != leader && other != leader));
     }
     if count > 4 {
         let part = |number: usize| (0..count).filter(|position| position * 3 / count == number).count();
-        found.push((
-            format!("Split {}–{}–{}", part(0), part(1), part(2)),
-            |one, other, count, _| one * 3 / count == other * 3 / count,
-        ));
+        found.push((format!("Split {}–{}–{}", part(0), part(1), part(2)), |one, other, count, _| {
+            one * 3 / count == other * 3 / count
+        }));
     }
     if count > 2 {
         found.push(("Chain".to_owned(), |one, other, _, _| one.abs_diff(other) == 1));
@@ -59,15 +52,19 @@ pub(crate) fn Partitions() -> impl IntoView {
     let choices = move || {
         let choices = partitions(shown.get()).into_iter().map(|(name, reach)| {
             view! {
-                <button on:click=act(move || { let changes = halves::divide(model().shown(), &reach); send(Command::ChangeLinks(changes)); menu::close_list("details.partitions"); })>{name}</button>
+                <button on:click=act(move || {
+                    let changes = halves::divide(model().shown(), &reach);
+                    send(Command::ChangeLinks(changes));
+                    menu::close_list("details.partitions");
+                })>{name}</button>
             }
         });
         choices.collect_view()
     };
     view! {
-        <details class="files partitions"><summary title="Cut several links at once, or repair them all">"Links"</summary><div class="files-menu">
-            {choices}
-            <p>"Or draw a line around some nodes to cut them off."</p>
-        </div></details>
+        <details class="files partitions">
+            <summary title="Cut several links at once, or repair them all">"Links"</summary>
+            <div class="files-menu">{choices} <p>"Or draw a line around some nodes to cut them off."</p></div>
+        </details>
     }
 }

@@ -27,10 +27,7 @@ thread_local! {
 /// Reports whether the page shows a challenge that refuses some action.
 fn challenge_refuses(kinds: &[Permission]) -> bool {
     learning().lesson.with(|lesson| {
-        let task = lesson
-            .as_ref()
-            .filter(|lesson| !lesson.is_elsewhere)
-            .and_then(|lesson| lesson.task.as_ref());
+        let task = lesson.as_ref().filter(|lesson| !lesson.is_elsewhere).and_then(|lesson| lesson.task.as_ref());
         task.and_then(|task| task.score.as_ref())
             .is_some_and(|score| kinds.iter().any(|kind| !score.allowed.contains(kind)))
     })
@@ -59,10 +56,24 @@ pub(crate) fn add(goal: Standing) {
 pub(crate) fn AddButtons() -> impl IntoView {
     let is_refused = || challenge_refuses(&[Permission::Members]);
     view! {
-        <button class="add-node" data-do="add-node" title="Start another node. It catches up, and then votes."
-            hidden=is_refused on:click=act(|| add(Standing::Voter))>"Add node"</button>
-        <button class="add-node as-learner" data-do="add-learner" title="Start a node that receives the log, but does not vote."
-            hidden=is_refused on:click=act(|| add(Standing::Learner))>"Add learner"</button>
+        <button
+            class="add-node"
+            data-do="add-node"
+            title="Start another node. It catches up, and then votes."
+            hidden=is_refused
+            on:click=act(|| add(Standing::Voter))
+        >
+            "Add node"
+        </button>
+        <button
+            class="add-node as-learner"
+            data-do="add-learner"
+            title="Start a node that receives the log, but does not vote."
+            hidden=is_refused
+            on:click=act(|| add(Standing::Learner))
+        >
+            "Add learner"
+        </button>
     }
 }
 
@@ -70,8 +81,14 @@ pub(crate) fn AddButtons() -> impl IntoView {
 #[component]
 pub(crate) fn CancelChange() -> impl IntoView {
     view! {
-        <button data-do="cancel-change" aria-label="Cancel the change" hidden=flag(|model| !model.can_cancel_change())
-            on:click=act(|| send(Command::CancelChange))>"Cancel"</button>
+        <button
+            data-do="cancel-change"
+            aria-label="Cancel the change"
+            hidden=flag(|model| !model.can_cancel_change())
+            on:click=act(|| send(Command::CancelChange))
+        >
+            "Cancel"
+        </button>
     }
 }
 
@@ -81,9 +98,7 @@ pub(crate) fn FixedMembersDialog() -> impl IntoView {
     let switch_on = act(|| {
         close(DIALOG);
         let model = model();
-        send(UserAction::SetFeatures(
-            model.options().features.with(Feature::ChangeMembers, true),
-        ));
+        send(UserAction::SetFeatures(model.options().features.with(Feature::ChangeMembers, true)));
         if let Some((id, goal)) = ASKED.take() {
             send(Command::SetStanding(id, goal));
         }
@@ -91,10 +106,14 @@ pub(crate) fn FixedMembersDialog() -> impl IntoView {
     view! {
         <dialog id=DIALOG aria-labelledby="fixed-title">
             <h2 id="fixed-title">"The members of this run are fixed"</h2>
-            <p>"The extension “change members” is off, as in runs that an earlier version saved. Switch it on from this instant?"</p>
+            <p>
+                "The extension “change members” is off, as in runs that an earlier version saved. Switch it on from this instant?"
+            </p>
             <div class="dialog-buttons">
                 <button on:click=act(|| close(DIALOG))>"Cancel"</button>
-                <button class="on" autofocus on:click=switch_on>"Switch it on and continue"</button>
+                <button class="on" autofocus on:click=switch_on>
+                    "Switch it on and continue"
+                </button>
             </div>
         </dialog>
     }
@@ -108,11 +127,7 @@ pub(crate) fn Memberships() -> impl IntoView {
             let cluster = model.shown();
             let (configuration, count) = (cluster.configuration(), cluster.nodes().count());
             let voters = configuration.members.iter().filter(|member| {
-                let belongs = if is_new {
-                    member.goal == Standing::Voter
-                } else {
-                    member.is_voter
-                };
+                let belongs = if is_new { member.goal == Standing::Voter } else { member.is_voter };
                 configuration.is_joint && belongs && cluster.node(member.id).is_some()
             });
             let centres: Vec<_> = voters.map(|member| centre_of(member.id, count)).collect();
@@ -137,11 +152,7 @@ fn outline(corners: &[(f64, f64)], distance: f64) -> String {
     for (number, (&(x, y), &(next_x, next_y))) in edges.take(corners.len() + 1).enumerate() {
         let scale = distance / Math::hypot(next_x - x, next_y - y);
         let (out_x, out_y) = ((next_y - y) * scale, (x - next_x) * scale);
-        let step = if number == 0 {
-            "M".to_owned()
-        } else {
-            format!("A{distance} {distance} 0 0 1 ")
-        };
+        let step = if number == 0 { "M".to_owned() } else { format!("A{distance} {distance} 0 0 1 ") };
         let _ = write!(path, "{step}{} {}", x + out_x, y + out_y);
         if number < corners.len() {
             let _ = write!(path, "L{} {}", next_x + out_x, next_y + out_y);

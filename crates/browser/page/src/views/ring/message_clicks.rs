@@ -44,24 +44,17 @@ fn grab(event: &MouseEvent) -> bool {
     let around = stage.get_bounding_client_rect();
     let (x, y) = (f64::from(event.client_x()), f64::from(event.client_y()));
     let reach = if browser::is_touch() { FINGER_PX } else { REACH_PX };
-    let point = (
-        (x - around.left()) / around.width(),
-        (y - around.top()) / around.width(),
-    );
+    let point = ((x - around.left()) / around.width(), (y - around.top()) / around.width());
     // The ⋯ of a node is larger than it looks. It takes a click only if nothing else is nearer.
     let button = (event.target()).and_then(|target| target.dyn_into::<Element>().ok()?.closest(".node-more").ok()?);
     let away = button.map_or(reach, |button| {
         let area = button.get_bounding_client_rect();
-        js_sys::Math::hypot(
-            area.left() + area.width() / 2.0 - x,
-            area.top() + area.height() / 2.0 - y,
-        ) - DOTS_PX
+        js_sys::Math::hypot(area.left() + area.width() / 2.0 - x, area.top() + area.height() / 2.0 - y) - DOTS_PX
     });
     let reach = reach.min(away) / around.width();
     grab_message(point, reach) || {
         let link = link_at(point, reach);
-        link.inspect(|(one, other)| asking::open_card(Selection::Link(*one, *other)))
-            .is_some()
+        link.inspect(|(one, other)| asking::open_card(Selection::Link(*one, *other))).is_some()
     }
 }
 
@@ -70,12 +63,7 @@ fn link_at((x, y): (f64, f64), reach: f64) -> Option<(NodeId, NodeId)> {
     let model = model();
     let (cluster, count) = (model.shown(), model.shown().nodes().count());
     let walls = crate::state::ring::cuts::walls(cluster);
-    let nodes = || {
-        cluster
-            .nodes()
-            .filter(|node| count <= DRAWN_MAX && !node.is_removed())
-            .map(|node| node.id)
-    };
+    let nodes = || cluster.nodes().filter(|node| count <= DRAWN_MAX && !node.is_removed()).map(|node| node.id);
     let links = nodes().flat_map(|one| nodes().filter(move |other| *other > one).map(move |other| (one, other)));
     let away = |(one, other): (NodeId, NodeId)| {
         let ((x0, y0), (x1, y1)) = (centre_of(one, count), centre_of(other, count));

@@ -53,10 +53,7 @@ struct Ways {
 impl Ways {
     fn new(cluster: &Cluster) -> Ways {
         let count = cluster.nodes().count();
-        Ways {
-            count,
-            walls: walls(cluster),
-        }
+        Ways { count, walls: walls(cluster) }
     }
 
     /// Returns how much of the distance between two centres a way leaves out at each end. It leads
@@ -131,13 +128,9 @@ struct Sheet<'a> {
 
 /// Draws the messages that are in flight.
 pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, picture: &Picture, width: f64) {
-    let Picture {
-        cluster, flying: now, ..
-    } = *picture;
+    let Picture { cluster, flying: now, .. } = *picture;
     let count = cluster.nodes().count();
-    let lit = picture
-        .lit
-        .filter(|(flight, _)| flight.sent <= now && now < flight.ends);
+    let lit = picture.lit.filter(|(flight, _)| flight.sent <= now && now < flight.ends);
     let flying = cluster
         .flights
         .between(now, now)
@@ -146,13 +139,7 @@ pub(crate) fn paint(context: &CanvasRenderingContext2d, palette: &Palette, pictu
         // Server processes can have peers that the page does not show.
         .filter(|flight| usize::from(flight.to.0.max(flight.id.from.0)) <= count)
         .take(FLIGHTS_SHOWN_MAX);
-    let sheet = Sheet {
-        context,
-        palette,
-        width,
-        ways: Ways::new(cluster),
-        now,
-    };
+    let sheet = Sheet { context, palette, width, ways: Ways::new(cluster), now };
     PILLS.take();
     let flying: Vec<&Flight> = flying.collect();
     match PAINT_WORDS.get() {
@@ -286,10 +273,7 @@ impl Sheet<'_> {
         context.set_font(&format!("600 {}px system-ui, sans-serif", size as u32));
         let radius = size * 0.95;
         let mut pills: Vec<(&Flight, &str, (f64, f64), f64)> = Vec::new();
-        let Some(ring) = context
-            .canvas()
-            .and_then(|canvas| canvas.parent_element())
-            .filter(|_| !worded.is_empty())
+        let Some(ring) = context.canvas().and_then(|canvas| canvas.parent_element()).filter(|_| !worded.is_empty())
         else {
             return;
         };
@@ -328,11 +312,7 @@ impl Sheet<'_> {
             context.close_path();
             context.fill();
             context.stroke();
-            let ink = if flight.is_reply() {
-                self.palette.term(flight.term())
-            } else {
-                &self.palette.panel
-            };
+            let ink = if flight.is_reply() { self.palette.term(flight.term()) } else { &self.palette.panel };
             context.set_fill_style_str(ink);
             let _ = context.fill_text(word, x, y + size * 0.35);
         }

@@ -30,13 +30,7 @@ pub(crate) const CRASH: NodeButton = NodeButton {
     label: |model, id| if runs(model, id) { "Crash" } else { "Restart" },
     does: |id| send(Command::CrashOrStart(id)),
     is_possible: |_, node| node.runs() || node.is_member(),
-    is_allowed: |node, allowed| {
-        allowed.contains(&if node.runs() {
-            Permission::Crash
-        } else {
-            Permission::Start
-        })
-    },
+    is_allowed: |node, allowed| allowed.contains(&if node.runs() { Permission::Crash } else { Permission::Start }),
 };
 /// Pauses or resumes the node.
 pub(crate) const PAUSE: NodeButton = NodeButton {
@@ -48,11 +42,7 @@ pub(crate) const PAUSE: NodeButton = NodeButton {
 /// Cuts or repairs all its links.
 pub(crate) const ISOLATE: NodeButton = NodeButton {
     label: |model, id| {
-        if model.shown().is_isolated(id) {
-            "Repair its links"
-        } else {
-            "Isolate"
-        }
+        if model.shown().is_isolated(id) { "Repair its links" } else { "Isolate" }
     },
     does: |id| send(Command::IsolateOrRejoin(id)),
     is_possible: |_, _| true,
@@ -66,47 +56,21 @@ const MAKE_LEADER: NodeButton = NodeButton {
 };
 const MAKE_LEARNER: NodeButton = NodeButton {
     label: |model, id| {
-        if stays_learner(model, id) {
-            "Make voter"
-        } else {
-            "Make learner"
-        }
+        if stays_learner(model, id) { "Make voter" } else { "Make learner" }
     },
-    does: |id| {
-        members::change(
-            id,
-            if stays_learner(&model(), id) {
-                Standing::Voter
-            } else {
-                Standing::Learner
-            },
-        )
-    },
+    does: |id| members::change(id, if stays_learner(&model(), id) { Standing::Voter } else { Standing::Learner }),
     is_possible: |_, _| true,
     is_allowed: |_, allowed| allowed.contains(&Permission::Members),
 };
 const REMOVE: NodeButton = NodeButton {
     label: |model, id| if is_removed(model, id) { "Add again" } else { "Remove" },
-    does: |id| {
-        members::change(
-            id,
-            if is_removed(&model(), id) {
-                Standing::Voter
-            } else {
-                Standing::Outside
-            },
-        )
-    },
+    does: |id| members::change(id, if is_removed(&model(), id) { Standing::Voter } else { Standing::Outside }),
     is_possible: |_, _| true,
     is_allowed: |_, allowed| allowed.contains(&Permission::Members),
 };
 const MAKE_DEAF: NodeButton = NodeButton {
     label: |model, id| {
-        if model.shown().is_deaf(id) {
-            "Let it hear again"
-        } else {
-            "Make deaf"
-        }
+        if model.shown().is_deaf(id) { "Let it hear again" } else { "Make deaf" }
     },
     does: |id| send(Command::DeafenOrHeal(id)),
     is_possible: |model, node| model.shown().nodes().count() > 1 && !model.shown().is_isolated(node.id),
@@ -153,16 +117,8 @@ const ADD_NODE: NodeButton = NodeButton {
 
 /// The actions that the card of a node always shows, and those that it unfolds.
 pub(crate) const COMMON: &[NodeButton] = &[CRASH, PAUSE, ISOLATE, FIRE_TIMER, SPLIT_VOTE];
-pub(crate) const FURTHER: &[NodeButton] = &[
-    MAKE_DEAF,
-    WIPE,
-    ADD_NODE,
-    REMOVE,
-    MAKE_LEADER,
-    MAKE_LEARNER,
-    DOWNLOAD_STATE,
-    DOWNLOAD_ACTIVITY,
-];
+pub(crate) const FURTHER: &[NodeButton] =
+    &[MAKE_DEAF, WIPE, ADD_NODE, REMOVE, MAKE_LEADER, MAKE_LEARNER, DOWNLOAD_STATE, DOWNLOAD_ACTIVITY];
 
 impl NodeButton {
     /// Reports whether the action is possible for the node as it is now, and allowed in the shown challenge.
@@ -172,10 +128,7 @@ impl NodeButton {
             Some(task.score.as_ref()?.allowed.clone())
         });
         let is_allowed = |node: &Node| allowed.is_none_or(|allowed| (self.is_allowed)(node, &allowed));
-        model
-            .shown()
-            .node(id)
-            .is_some_and(|node| (self.is_possible)(model, node) && is_allowed(node))
+        model.shown().node(id).is_some_and(|node| (self.is_possible)(model, node) && is_allowed(node))
     }
 }
 

@@ -28,6 +28,8 @@ pub(crate) fn RingNotes() -> impl IntoView {
         }
     });
     view! {
-        <p class="ring-awaits" role="status" hidden=flag(move |_| !awaits_link.get())>"Opening the shared run…"</p>
+        <p class="ring-awaits" role="status" hidden=flag(move |_| !awaits_link.get())>
+            "Opening the shared run…"
+        </p>
     }
 }

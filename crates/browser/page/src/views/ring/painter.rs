@@ -46,13 +46,7 @@ fn paint_with(context: &CanvasRenderingContext2d, picture: &Picture, width: f64,
     }
     paint_timers(context, palette, picture, width);
     for node in cluster.nodes().filter(|_| !has_buttons && count <= DRAWN_MAX) {
-        paint_node(
-            context,
-            palette,
-            node,
-            centre(node.id, count, width),
-            node_radius(count) * width,
-        );
+        paint_node(context, palette, node, centre(node.id, count, width), node_radius(count) * width);
     }
     // A held message stays in view while the present runs at full speed.
     if !picture.is_calm || cluster.moment.is_none() {
@@ -126,17 +120,10 @@ fn paint_mark(context: &CanvasRenderingContext2d, mark: CutMark, count: usize, w
     let ((x0, y0), (x1, y1)) = (centre(from, count, width), centre(to, count, width));
     let scale = 0.16 * node_radius(count) * width / (x1 - x0).hypot(y1 - y0);
     // In a ring with an even number of nodes, several links meet in the middle.
-    let middle = if 2 * usize::from(from.0.abs_diff(to.0)) == count {
-        0.4
-    } else {
-        0.5
-    };
+    let middle = if 2 * usize::from(from.0.abs_diff(to.0)) == count { 0.4 } else { 0.5 };
     let place = |(along, across): (f64, f64)| {
         let (along, across) = (middle + along * scale, across * scale);
-        (
-            x0 + (x1 - x0) * along - (y1 - y0) * across,
-            y0 + (y1 - y0) * along + (x1 - x0) * across,
-        )
+        (x0 + (x1 - x0) * along - (y1 - y0) * across, y0 + (y1 - y0) * along + (x1 - x0) * across)
     };
     for [start, end] in strokes {
         canvas::line(context, place(*start), place(*end));
@@ -146,9 +133,7 @@ fn paint_mark(context: &CanvasRenderingContext2d, mark: CutMark, count: usize, w
 /// Draws an arc around each running node: the time that is left on its election timer. Where that would flicker, and
 /// around a leader, the arc is a whole circle.
 fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, picture: &Picture, width: f64) {
-    let Picture {
-        cluster, now, is_calm, ..
-    } = *picture;
+    let Picture { cluster, now, is_calm, .. } = *picture;
     let (count, scale) = (cluster.nodes().count(), timer_scale(cluster, picture.timeout_max));
     let (gap, line_px) = match count {
         _ if count > DRAWN_MAX => (0.4 * node_radius(count), 1.5),
@@ -163,13 +148,7 @@ fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, picture: 
         // The picture can lie above the buttons, so the links must end at the nodes.
         let _ = context.set_global_composite_operation("destination-out");
         context.begin_path();
-        let _ = context.arc(
-            x,
-            y,
-            if has_arc { radius } else { node_radius(count) * width },
-            0.0,
-            TAU,
-        );
+        let _ = context.arc(x, y, if has_arc { radius } else { node_radius(count) * width }, 0.0, TAU);
         context.fill();
         let _ = context.set_global_composite_operation("source-over");
         if !has_arc {
@@ -185,11 +164,7 @@ fn paint_timers(context: &CanvasRenderingContext2d, palette: &Palette, picture: 
         let left = time_left(node, now).filter(|_| !is_calm);
         let is_faint = left.is_none() && node.role() != Some(Role::Leader);
         context.set_global_alpha(if is_faint { 0.6 } else { 1.0 });
-        let colour = if would_flicker(is_calm, node) {
-            &palette.faint
-        } else {
-            palette.term(node.term())
-        };
+        let colour = if would_flicker(is_calm, node) { &palette.faint } else { palette.term(node.term()) };
         arc(colour, left.map_or(1.0, |left| left.0 as f64 / scale.0 as f64));
         context.stroke();
         context.set_global_alpha(1.0);

@@ -49,10 +49,7 @@ pub(crate) struct Picture<'a> {
 pub(super) fn of_page(model: &Model, paint: impl FnOnce(&Picture)) {
     // In slow motion, the reports come early enough.
     let is_late = !(model.is_time_stopped() || model.shows_past() || model.slowed().is_some());
-    let (now, lag_us) = (
-        model.shown_at(),
-        if is_late { LAG_MS * model.rate() * 1000.0 } else { 0.0 },
-    );
+    let (now, lag_us) = (model.shown_at(), if is_late { LAG_MS * model.rate() * 1000.0 } else { 0.0 });
     let drawn = Instant(now.0.saturating_sub(lag_us as u64));
     DRAWN.set(drawn);
     paint(&Picture {
@@ -64,10 +61,7 @@ pub(super) fn of_page(model: &Model, paint: impl FnOnce(&Picture)) {
         read_since: model.read_since(),
         lit: model.lit_message(),
         actor: model.lit_node(),
-        hides_timers: model
-            .lesson()
-            .as_ref()
-            .is_some_and(|view| view.hides(StagePart::Timers)),
+        hides_timers: model.lesson().as_ref().is_some_and(|view| view.hides(StagePart::Timers)),
         hides_pre_votes: model.hides_pre_votes(),
         unusual_links: model.unusual_links(),
     });

@@ -21,19 +21,19 @@ pub(crate) fn RestingBeat() -> impl IntoView {
     show_next(beat);
     let parts = list(Box::new(move || {
         beat.with(|beat| {
-            beat.iter()
-                .flat_map(|beat| beat.arrivals.iter().map(|arrival| message(beat, *arrival)))
-                .collect()
+            beat.iter().flat_map(|beat| beat.arrivals.iter().map(|arrival| message(beat, *arrival))).collect()
         })
     }));
-    view! { <div class="beat" aria-hidden="true" hidden=flag(|model| !model.is_at_rest())>{parts}</div> }
+    view! {
+        <div class="beat" aria-hidden="true" hidden=flag(|model| !model.is_at_rest())>
+            {parts}
+        </div>
+    }
 }
 
 fn show_next(shown: RwSignal<Option<Beat>>) {
     let model = model();
-    let beat = model
-        .resting_beat()
-        .filter(|_| model.shown().nodes().count() <= DRAWN_MAX);
+    let beat = model.resting_beat().filter(|_| model.shown().nodes().count() <= DRAWN_MAX);
     drop(model);
     if shown.with_untracked(|shown| shown.as_ref().map(|it| it.sent)) != beat.as_ref().map(|it| it.sent) {
         shown.set(beat);
@@ -52,8 +52,12 @@ fn message(beat: &Beat, Arrival { to, took, spent }: Arrival) -> Item {
         canvas::term_variable(beat.term),
         2.0 * node_radius(count),
     );
-    item(
-        format!("{} {}", beat.sent.0, to.0),
-        move || view! { <div prop:style=style><i></i><u></u></div> },
-    )
+    item(format!("{} {}", beat.sent.0, to.0), move || {
+        view! {
+            <div prop:style=style>
+                <i></i>
+                <u></u>
+            </div>
+        }
+    })
 }

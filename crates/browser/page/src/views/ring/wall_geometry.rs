@@ -15,10 +15,7 @@ impl Group {
     /// Returns the direction of its middle, and half of the angle that it takes.
     pub(crate) fn angles(self) -> (f64, f64) {
         let middle = self.first as f64 + (self.length - 1) as f64 / 2.0;
-        (
-            angle_of(middle, self.count),
-            PI * self.length as f64 / self.count as f64,
-        )
+        (angle_of(middle, self.count), PI * self.length as f64 / self.count as f64)
     }
 
     /// Returns how far from the middle of the ring its wall passes. It stays clear of the nodes.
@@ -61,20 +58,9 @@ pub(crate) fn outline(group: Group, is_closed: bool) -> String {
     let bend = (group.depth() / Math::cos(half)).clamp(0.1, RADIUS);
     let (from, to) = (middle - half, middle + half);
     let inside = [at(from, bend), at(middle, group.depth()), at(to, bend)];
-    let wall = format!(
-        "M{}Q{} {}Q{} {}",
-        at(from, OUTSIDE),
-        inside[0],
-        inside[1],
-        inside[2],
-        at(to, OUTSIDE)
-    );
+    let wall = format!("M{}Q{} {}Q{} {}", at(from, OUTSIDE), inside[0], inside[1], inside[2], at(to, OUTSIDE));
     if is_closed {
-        format!(
-            "{wall}A{OUTSIDE} {OUTSIDE} 0 {} 0 {}Z",
-            u8::from(half > PI / 2.0),
-            at(from, OUTSIDE)
-        )
+        format!("{wall}A{OUTSIDE} {OUTSIDE} 0 {} 0 {}Z", u8::from(half > PI / 2.0), at(from, OUTSIDE))
     } else {
         wall
     }

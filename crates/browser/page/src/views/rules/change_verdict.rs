@@ -54,24 +54,15 @@ fn shown_change(model: &Model) -> Option<(ChangeOfRaft, bool)> {
         [rule] if is_linked => Some((ChangeOfRaft::Without(rule), false)),
         _ => None,
     };
-    found
-        .or_else(edited)
-        .or_else(switched)
-        .filter(|_| !model.shows_lesson())
+    found.or_else(edited).or_else(switched).filter(|_| !model.shows_lesson())
 }
 
 /// Returns the search and its answer, in place of the sheet's rows.
 pub(super) fn in_sheet() -> AnyView {
     let change = Memo::new(|_| with_trial(|trial| Some(trial.change.clone())));
     let searched = Memo::new(|_| with_trial(|trial| trial.verdict.as_ref()?.searched.clone()));
-    let is_about_cost = move || {
-        with_trial(|trial| {
-            trial
-                .verdict
-                .as_ref()
-                .is_some_and(|it| it.kind == VerdictKind::NothingFound)
-        })
-    };
+    let is_about_cost =
+        move || with_trial(|trial| trial.verdict.as_ref().is_some_and(|it| it.kind == VerdictKind::NothingFound));
     let refusal: Text = Box::new(|| with_searches(|searches| searches.rules.refusal.clone()));
     let again = act(|| open::rows(None));
     view! {
@@ -80,14 +71,33 @@ pub(super) fn in_sheet() -> AnyView {
             {move || widgets::current(change).map(code)}
             {meaning()}
             {progress()}
-            <p class="warn" role="alert">{refusal}</p>
-            {move || widgets::current(searched).map(|searched| (untrack(is_about_cost).then(|| costs(&searched.costs)), bounds(&searched)))}
+            <p class="warn" role="alert">
+                {refusal}
+            </p>
+            {move || {
+                widgets::current(searched)
+                    .map(|searched| (untrack(is_about_cost).then(|| costs(&searched.costs)), bounds(&searched)))
+            }}
         </div>
         <div class="card-actions">
-            <button class="next" data-do="play-found" hidden=trial_flag(|trial| trial.name_of_run().is_none()) on:click=act(play)>"Play the run"</button>
-            <button data-do="change-again" on:click=again>"Change it again"</button>
-            <button data-do="try-change" hidden=trial_flag(|trial| trial.verdict.is_none() || trial.change.dare_means().is_none())
-                on:click=act(move || change.get_untracked().into_iter().for_each(|change| try_it(change, true)))>"Try it yourself"</button>
+            <button
+                class="next"
+                data-do="play-found"
+                hidden=trial_flag(|trial| trial.name_of_run().is_none())
+                on:click=act(play)
+            >
+                "Play the run"
+            </button>
+            <button data-do="change-again" on:click=again>
+                "Change it again"
+            </button>
+            <button
+                data-do="try-change"
+                hidden=trial_flag(|trial| trial.verdict.is_none() || trial.change.dare_means().is_none())
+                on:click=act(move || change.get_untracked().into_iter().for_each(|change| try_it(change, true)))
+            >
+                "Try it yourself"
+            </button>
         </div>
     }
     .into_any()
@@ -130,13 +140,33 @@ pub(crate) fn RunVerdict() -> impl IntoView {
                 view! {
                     {meaning()}
                     <div hidden=trial_flag(|trial| trial.search == Search::Ended)>{progress()}</div>
-                    <button data-do="play-found" hidden=is_this_run on:click=act(play)>"Play the run with the harm"</button>
-                    <button class="bounds-link" hidden=trial_flag(|trial| trial.verdict.as_ref().is_none_or(|it| it.searched.is_none())) on:click=details>"What was tried"</button>
+                    <button data-do="play-found" hidden=is_this_run on:click=act(play)>
+                        "Play the run with the harm"
+                    </button>
+                    <button
+                        class="bounds-link"
+                        hidden=trial_flag(|trial| trial.verdict.as_ref().is_none_or(|it| it.searched.is_none()))
+                        on:click=details
+                    >
+                        "What was tried"
+                    </button>
                 }
             });
             let name = if matches!(change, ChangeOfRaft::Edits(_)) { "An edited run" } else { "A run with a rule off" };
-            let head = if is_found { headline() } else { view! { <h3>{widgets::text(move |model| verdict_of_link(model).unwrap_or(name).to_owned())}</h3> }.into_any() };
-            view! { <div class="change-verdict" role="group" aria-label="Verdict">{head}{code(change)}{found}</div> }.into_any()
+            let head = if is_found {
+                headline()
+            } else {
+                view! { <h3>{widgets::text(move |model| verdict_of_link(model).unwrap_or(name).to_owned())}</h3> }
+                    .into_any()
+            };
+            view! {
+                <div class="change-verdict" role="group" aria-label="Verdict">
+                    {head}
+                    {code(change)}
+                    {found}
+                </div>
+            }
+            .into_any()
         })
     }
 }
@@ -145,12 +175,7 @@ pub(crate) fn RunVerdict() -> impl IntoView {
 fn verdict_of_link(model: &Model) -> Option<&'static str> {
     signals().panel.track();
     let (run, _) = model.shared_run()?.start?;
-    let violation = model
-        .panel()
-        .verdict
-        .violation
-        .as_ref()
-        .filter(|_| run == model.shown_run())?;
+    let violation = model.panel().verdict.violation.as_ref().filter(|_| run == model.shown_run())?;
     match violation.guarantee {
         Guarantee::ElectionSafety | Guarantee::StateMachineSafety | Guarantee::Linearizable => Some("Unsafe."),
         Guarantee::CommitsInTime | Guarantee::ElectsInTime => Some("Stuck."),
@@ -165,8 +190,14 @@ pub(crate) fn RunGuide() -> impl IntoView {
     view! {
         <div class="next-step" hidden=flag(move |model| !is_changed.get() || model.plays_past())>
             <p>"And real Raft?"</p>
-            <button class="next" data-do="same-moves" aria-haspopup="dialog"
-                on:click=act(|| question_views::call(|views| (views.compare_with_rule)()))>"The same moves with the rule"</button>
+            <button
+                class="next"
+                data-do="same-moves"
+                aria-haspopup="dialog"
+                on:click=act(|| question_views::call(|views| (views.compare_with_rule)()))
+            >
+                "The same moves with the rule"
+            </button>
         </div>
     }
 }
@@ -176,25 +207,26 @@ pub(crate) fn RunGuide() -> impl IntoView {
 pub(crate) fn RunActions() -> impl IntoView {
     let shown = Memo::new(|_| shown_change(&model()));
     let with_change = move |then: fn(ChangeOfRaft, bool)| {
-        act(move || {
-            shown
-                .get_untracked()
-                .into_iter()
-                .for_each(|(change, is_found)| then(change, is_found))
-        })
+        act(move || shown.get_untracked().into_iter().for_each(|(change, is_found)| then(change, is_found)))
     };
     let is_hidden: Flag = Box::new(move || shown.read().is_none());
-    let lacks_dare: Flag = Box::new(move || {
-        shown
-            .read()
-            .as_ref()
-            .is_some_and(|(change, _)| change.dare_means().is_none())
-    });
+    let lacks_dare: Flag =
+        Box::new(move || shown.read().as_ref().is_some_and(|(change, _)| change.dare_means().is_none()));
     view! {
         <div class="card-actions change-actions" hidden=is_hidden>
-            <button data-do="try-change" hidden=lacks_dare on:click=with_change(try_it)>"Try it yourself"</button>
-            <button data-do="change-again" on:click=with_change(change_again)>"Change it again"</button>
-            <button data-do="share-change" aria-haspopup="dialog" on:click=act(|| question_views::call(|views| (views.copy_link)()))>"Copy link"</button>
+            <button data-do="try-change" hidden=lacks_dare on:click=with_change(try_it)>
+                "Try it yourself"
+            </button>
+            <button data-do="change-again" on:click=with_change(change_again)>
+                "Change it again"
+            </button>
+            <button
+                data-do="share-change"
+                aria-haspopup="dialog"
+                on:click=act(|| question_views::call(|views| (views.copy_link)()))
+            >
+                "Copy link"
+            </button>
         </div>
     }
 }
@@ -214,10 +246,7 @@ fn try_it(change: ChangeOfRaft, is_found: bool) {
     const USUAL_NODES: u8 = 5;
     let verdict = untrack(|| with_trial(|trial| trial.verdict.clone())).filter(|_| is_found);
     let (nodes, is_stuck) = match verdict {
-        Some(verdict) => (
-            verdict.run.map_or(USUAL_NODES, |run| run.nodes),
-            verdict.kind == VerdictKind::Stuck,
-        ),
+        Some(verdict) => (verdict.run.map_or(USUAL_NODES, |run| run.nodes), verdict.kind == VerdictKind::Stuck),
         None => {
             let violation = model().panel().verdict.violation.clone();
             let is_stuck = violation.is_some_and(|it| it.guarantee == Guarantee::CommitsInTime);
@@ -225,11 +254,7 @@ fn try_it(change: ChangeOfRaft, is_found: bool) {
         }
     };
     send(Command::ShowTab(SideTab::Story));
-    send(Command::TryChange {
-        change,
-        nodes,
-        is_stuck,
-    });
+    send(Command::TryChange { change, nodes, is_stuck });
 }
 
 fn headline() -> AnyView {
@@ -241,18 +266,28 @@ fn headline() -> AnyView {
         }
         .to_owned()
     });
-    let (answer, comparison) = (
-        trial_text(|trial| trial.headline().to_owned()),
-        trial_text(|trial| trial.comparison().to_owned()),
-    );
-    view! { <h3 class="change-answer"><span class=class>{answer}</span>" "<span>{comparison}</span></h3> }.into_any()
+    let (answer, comparison) =
+        (trial_text(|trial| trial.headline().to_owned()), trial_text(|trial| trial.comparison().to_owned()));
+    view! {
+        <h3 class="change-answer">
+            <span class=class>{answer}</span>
+            " "
+            <span>{comparison}</span>
+        </h3>
+    }
+    .into_any()
 }
 
 fn code(change: ChangeOfRaft) -> AnyView {
     match change {
         ChangeOfRaft::Edits(edits) => {
             let lines = Vec::from_iter(edits.all().iter().map(trace::edits::text)).join("\n");
-            view! { <code class="change-code" lang="en">{lines}</code> }.into_any()
+            view! {
+                <code class="change-code" lang="en">
+                    {lines}
+                </code>
+            }
+            .into_any()
         }
         ChangeOfRaft::Without(rule) => {
             view! { <p class="change-code">{trace::rules::heading_without(rule)}</p> }.into_any()
@@ -266,8 +301,14 @@ fn meaning() -> AnyView {
         condition.unwrap_or_default()
     });
     let meaning = trial_text(|trial| trial.meaning().to_owned());
-    view! { <p hidden=trial_flag(|trial| trial.meaning().is_empty())><span>{meaning}</span>" "<b>{condition}</b></p> }
-        .into_any()
+    view! {
+        <p hidden=trial_flag(|trial| trial.meaning().is_empty())>
+            <span>{meaning}</span>
+            " "
+            <b>{condition}</b>
+        </p>
+    }
+    .into_any()
 }
 
 fn progress() -> AnyView {
@@ -284,7 +325,9 @@ fn progress() -> AnyView {
         <div class="change-progress">
             <p>{trial_text(Trial::status)}</p>
             <progress aria-label="Searching…" max="100" value=percent hidden=has_ended()></progress>
-            <button data-do="stop-verdict" hidden=has_ended() on:click=stop>"Stop"</button>
+            <button data-do="stop-verdict" hidden=has_ended() on:click=stop>
+                "Stop"
+            </button>
         </div>
     }
     .into_any()
@@ -293,19 +336,45 @@ fn progress() -> AnyView {
 /// Lists the kinds of trouble in which the change takes another time or other messages than Raft.
 fn costs(all: &[ChangeCost]) -> AnyView {
     let differs = |cost: &&ChangeCost| [cost.wait_ms, cost.messages].iter().any(|[own, raft]| own != raft);
-    let cell = |[own, raft]: [u32; 2]| view! { <td><b>{grouped(own)}</b>" "<small>{["(", &grouped(raft), ")"].concat()}</small></td> };
-    let row = |cost: &ChangeCost| view! { <tr><th scope="row">{cost.condition.clone()}</th>{cell(cost.wait_ms)}{cell(cost.messages)}</tr> };
+    let cell = |[own, raft]: [u32; 2]| {
+        view! {
+            <td>
+                <b>{grouped(own)}</b>
+                " "
+                <small>{["(", &grouped(raft), ")"].concat()}</small>
+            </td>
+        }
+    };
+    let row = |cost: &ChangeCost| {
+        view! {
+            <tr>
+                <th scope="row">{cost.condition.clone()}</th>
+                {cell(cost.wait_ms)}
+                {cell(cost.messages)}
+            </tr>
+        }
+    };
     let rows = Vec::from_iter(all.iter().filter(differs).map(row));
     if all.is_empty() {
         return ().into_any();
     }
     if rows.is_empty() {
-        return view! { <h4>"What it costs"</h4><p>"In ordinary trouble, it takes the same time and messages as Raft."</p> }.into_any();
+        return view! {
+            <h4>"What it costs"</h4>
+            <p>"In ordinary trouble, it takes the same time and messages as Raft."</p>
+        }
+        .into_any();
     }
     view! {
         <h4>"What it costs"</h4>
         <table>
-            <thead><tr><td>"Raft's numbers are in brackets."</td><th scope="col">"ms a call"</th><th scope="col">"messages a run"</th></tr></thead>
+            <thead>
+                <tr>
+                    <td>"Raft's numbers are in brackets."</td>
+                    <th scope="col">"ms a call"</th>
+                    <th scope="col">"messages a run"</th>
+                </tr>
+            </thead>
             <tbody>{rows}</tbody>
         </table>
     }
@@ -315,14 +384,22 @@ fn costs(all: &[ChangeCost]) -> AnyView {
 fn bounds(searched: &SearchedRuns) -> AnyView {
     let states = |search: &SearchedStates| {
         let [from, reach, bounds] = coverage(search);
-        view! { <li><span>{from}</span>": "<span>{reach}</span><small>{bounds}</small></li> }
+        view! {
+            <li>
+                <span>{from}</span>
+                ": "
+                <span>{reach}</span>
+                <small>{bounds}</small>
+            </li>
+        }
     };
     let (plays, seeds) = (grouped(searched.plays), grouped(searched.seeds));
     view! {
         <h4>"What was tried"</h4>
         <ul>
-            <li hidden={searched.plays == 0}>{format!("{plays} runs in which an opponent chooses leaders and messages")}</li>
-            <li hidden={searched.seeds == 0}>{format!("{seeds} runs with random faults")}</li>
+            <li hidden=searched.plays
+                == 0>{format!("{plays} runs in which an opponent chooses leaders and messages")}</li>
+            <li hidden=searched.seeds == 0>{format!("{seeds} runs with random faults")}</li>
             {searched.states.iter().map(states).collect_view()}
         </ul>
     }

@@ -11,71 +11,35 @@ use crate::views::common::widgets::{act, panel_text};
 
 /// Each guarantee that the page checks, with its meaning and its source.
 const GUARANTEES: [(Guarantee, &str, Source); 13] = [
-    (
-        Guarantee::ElectionSafety,
-        "A term has at most one leader.",
-        Source::Properties,
-    ),
-    (
-        Guarantee::OneVoteATerm,
-        "A node keeps its vote for the whole term, even after a crash.",
-        Source::Elections,
-    ),
-    (
-        Guarantee::LeaderAppendOnly,
-        "A leader only adds entries to its log.",
-        Source::Properties,
-    ),
-    (
-        Guarantee::LogMatching,
-        "Logs with an entry of the same index and term are equal up to it.",
-        Source::Properties,
-    ),
+    (Guarantee::ElectionSafety, "A term has at most one leader.", Source::Properties),
+    (Guarantee::OneVoteATerm, "A node keeps its vote for the whole term, even after a crash.", Source::Elections),
+    (Guarantee::LeaderAppendOnly, "A leader only adds entries to its log.", Source::Properties),
+    (Guarantee::LogMatching, "Logs with an entry of the same index and term are equal up to it.", Source::Properties),
     (
         Guarantee::LeaderCompleteness,
         "A leader has every entry that was committed in an earlier term.",
         Source::Properties,
     ),
-    (
-        Guarantee::StateMachineSafety,
-        "Two nodes never apply different entries at the same index.",
-        Source::Properties,
-    ),
+    (Guarantee::StateMachineSafety, "Two nodes never apply different entries at the same index.", Source::Properties),
     (
         Guarantee::CommittedIsDurable,
         "A committed entry is on the disks of a majority, and stays there.",
         Source::Replication,
     ),
-    (
-        Guarantee::AcknowledgedIsDurable,
-        "A node writes to disk before it sends what depends on it.",
-        Source::Summary,
-    ),
-    (
-        Guarantee::RecoveredWhole,
-        "A restarted node still has everything that it flushed.",
-        Source::Summary,
-    ),
+    (Guarantee::AcknowledgedIsDurable, "A node writes to disk before it sends what depends on it.", Source::Summary),
+    (Guarantee::RecoveredWhole, "A restarted node still has everything that it flushed.", Source::Summary),
     (
         Guarantee::Monotonic,
         "The term on a node's disk never decreases. Its commit index decreases only when it restarts.",
         Source::Summary,
     ),
-    (
-        Guarantee::AppliedOnce,
-        "A write that a client sends again counts once.",
-        Source::Clients,
-    ),
+    (Guarantee::AppliedOnce, "A write that a client sends again counts once.", Source::Clients),
     (
         Guarantee::Linearizable,
         "Clients are answered as by one queue that does one operation at a time.",
         Source::Clients,
     ),
-    (
-        Guarantee::ItemsAccounted,
-        "Every item comes out once, in order.",
-        Source::FtQueue,
-    ),
+    (Guarantee::ItemsAccounted, "Every item comes out once, in order.", Source::FtQueue),
 ];
 
 /// The dialog, closed.
@@ -97,10 +61,7 @@ pub(crate) fn Guarantees() -> impl IntoView {
             }
             (Some(violation), _) => format!("A guarantee was violated: {violation}."),
             (None, Some(why)) => format!("This run cannot be checked: {why}."),
-            (None, None) => format!(
-                "All guarantees hold for {} committed entries. {calls}",
-                verdict.committed
-            ),
+            (None, None) => format!("All guarantees hold for {} committed entries. {calls}", verdict.committed),
         }
     };
     view! {
@@ -108,12 +69,24 @@ pub(crate) fn Guarantees() -> impl IntoView {
             <h2 id="guarantees-title">"What is checked"</h2>
             <p>{panel_text(judged)}</p>
             <dl class="checked-guarantees">
-                {GUARANTEES.iter().map(|(guarantee, means, source)| view! {
-                    <dt>{guarantee.name()}</dt><dd>{*means}" "<small>{source.to_string()}</small></dd>
-                }).collect_view()}
+                {GUARANTEES
+                    .iter()
+                    .map(|(guarantee, means, source)| {
+                        view! {
+                            <dt>{guarantee.name()}</dt>
+                            <dd>{*means}" "<small>{source.to_string()}</small></dd>
+                        }
+                    })
+                    .collect_view()}
             </dl>
-            <p class="hint">"The checkers see only what the nodes report, write and answer. They share no code with the nodes, and work while the cluster runs."</p>
-            <div class="dialog-buttons"><button autofocus on:click=act(|| close(DIALOG))>"Close"</button></div>
+            <p class="hint">
+                "The checkers see only what the nodes report, write and answer. They share no code with the nodes, and work while the cluster runs."
+            </p>
+            <div class="dialog-buttons">
+                <button autofocus on:click=act(|| close(DIALOG))>
+                    "Close"
+                </button>
+            </div>
         </dialog>
     }
 }

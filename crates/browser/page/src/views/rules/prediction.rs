@@ -21,7 +21,9 @@ pub(super) fn unfolding(
     let toggle = act(move || send(RulesCommand::Unfold((!is_open.get_untracked()).then_some(row))));
     view! {
         <div class="rule-row" data-rule=name data-changed=is_changed>
-            <button aria-expanded=expanded on:click=toggle>{head}</button>
+            <button aria-expanded=expanded on:click=toggle>
+                {head}
+            </button>
             {move || is_open.get().then(|| untrack(&body))}
         </div>
     }
@@ -34,16 +36,26 @@ pub(super) fn predict_and_find_out() -> AnyView {
         let is_chosen = move || with_searches(|searches| searches.rules.expected == Some(kind));
         let chosen: Text = Box::new(move || pressed(is_chosen()));
         let choose = act(move || send(RulesCommand::Predict((!untrack(is_chosen)).then_some(kind))));
-        view! { <button aria-pressed=chosen on:click=choose>{name}</button> }
+        view! {
+            <button aria-pressed=chosen on:click=choose>
+                {name}
+            </button>
+        }
     };
     let refusal: Text = Box::new(|| with_searches(|searches| searches.rules.refusal.clone()));
     view! {
         <p id="rules-expect">"What do you expect?"</p>
         <div class="rule-buttons">
-            <div role="group" aria-labelledby="rules-expect">{PREDICTIONS.map(choice).collect_view()}</div>
-            <button class="next" data-do="find-out" on:click=act(find_out)>"Find out"</button>
+            <div role="group" aria-labelledby="rules-expect">
+                {PREDICTIONS.map(choice).collect_view()}
+            </div>
+            <button class="next" data-do="find-out" on:click=act(find_out)>
+                "Find out"
+            </button>
         </div>
-        <p class="warn" role="alert">{refusal}</p>
+        <p class="warn" role="alert">
+            {refusal}
+        </p>
     }
     .into_any()
 }

@@ -49,7 +49,9 @@ pub(crate) fn RulesSheet() -> impl IntoView {
     view! {
         <div class="card-head">
             <h3>"The rules of Raft"</h3>
-            <button data-do="close-rules" aria-label="Close" title="Close" on:click=act(open::close)>"×"</button>
+            <button data-do="close-rules" aria-label="Close" title="Close" on:click=act(open::close)>
+                "×"
+            </button>
         </div>
         {face}
     }
@@ -96,18 +98,33 @@ fn rows() -> AnyView {
         <div class="rule-rows">
             <p class="rules-lead">"This is the code that the nodes run. Change a line, and find out what happens."</p>
             <p class="rules-note" hidden=flag(|_| with_searches(|searches| searches.rules.trial.is_none()))>
-                <span><span>"Your last change:"</span>" "<b>{trial_text(|trial| trial.headline().to_owned())}</b></span>
-                <button data-do="show-trial" on:click=show_trial>"Show"</button>
+                <span>
+                    <span>"Your last change:"</span>
+                    " "
+                    <b>{trial_text(|trial| trial.headline().to_owned())}</b>
+                </span>
+                <button data-do="show-trial" on:click=show_trial>
+                    "Show"
+                </button>
             </p>
             <p class="rules-note" hidden=flag(|_| !with_searches(|searches| searches.rules.has_other_typed()))>
                 <span>"You have typed another edit, which is still here."</span>
-                <button data-do="restore-typed" on:click=restore_typed>"Bring it back"</button>
+                <button data-do="restore-typed" on:click=restore_typed>
+                    "Bring it back"
+                </button>
             </p>
             <p class="rules-note" hidden=panel_flag(|panel| !panel.shown().is_some_and(|run| run.is_ablated))>
                 <span class="warn">{panel_text(|panel| panel.ablation.label.clone().unwrap_or_default())}</span>
-                <button data-do="same-moves" aria-haspopup="dialog" on:click=compare>"The same moves with the rule"</button>
-                <button data-do="all-rules" hidden=flag(|model| model.shown_rules() == Rules::default())
-                    on:click=act(|| send(UserAction::SetRules(Rules::default())))>"Switch all on"</button>
+                <button data-do="same-moves" aria-haspopup="dialog" on:click=compare>
+                    "The same moves with the rule"
+                </button>
+                <button
+                    data-do="all-rules"
+                    hidden=flag(|model| model.shown_rules() == Rules::default())
+                    on:click=act(|| send(UserAction::SetRules(Rules::default())))
+                >
+                    "Switch all on"
+                </button>
             </p>
             {Line::ALL.iter().map(with_heading).collect_view()}
             <Switches />

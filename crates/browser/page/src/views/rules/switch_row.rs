@@ -55,9 +55,13 @@ pub(super) fn Switches() -> impl IntoView {
     };
     view! {
         <h4>"Switches, also for disks, clients and members"</h4>
-        <input type="search" aria-label="Search the switches" placeholder="read, flush, §5.4"
+        <input
+            type="search"
+            aria-label="Search the switches"
+            placeholder="read, flush, §5.4"
             prop:value=search.get_untracked()
-            on:input=widgets::on(move |event: web_sys::Event| search.set(event_target_value(&event))) />
+            on:input=widgets::on(move |event: web_sys::Event| search.set(event_target_value(&event)))
+        />
         {list}
     }
 }
@@ -70,24 +74,21 @@ fn row(Described { rule, title, sentence }: Described, search: RwSignal<String>)
     let words = [rule.name(), rule.paper(), &title, &sentence].join(" ");
     let is_not_found: Flag = Box::new(move || !rules::is_found(&widgets::current(search), &[&words]));
     let head = view! {
-        <span data-own-text="">{title}</span><b class="warn" hidden=flag(move |model| !is_off(model, rule))>"rule off"</b><small>{rule.paper()}</small>
+        <span data-own-text="">{title}</span>
+        <b class="warn" hidden=flag(move |model| !is_off(model, rule))>
+            "rule off"
+        </b>
+        <small>{rule.paper()}</small>
     };
     let is_changed = flag(move |model| is_off(model, rule));
-    let row = unfolding(Row::Switch(rule), rule.name(), is_changed, head.into_any(), move || {
-        body(rule, sentence.clone())
-    });
+    let row =
+        unfolding(Row::Switch(rule), rule.name(), is_changed, head.into_any(), move || body(rule, sentence.clone()));
     view! { <div hidden=is_not_found>{row}</div> }.into_any()
 }
 
 fn body(rule: Rule, sentence: String) -> AnyView {
-    let label = move |model: &Model| {
-        if is_off(model, rule) {
-            "Switch it on here"
-        } else {
-            "Switch it off here"
-        }
-        .to_owned()
-    };
+    let label =
+        move |model: &Model| if is_off(model, rule) { "Switch it on here" } else { "Switch it off here" }.to_owned();
     let switch = act(move || {
         let rules = model().shown_rules();
         send(UserAction::SetRules(rules.with(rule, !rules.has(rule))));
@@ -98,7 +99,11 @@ fn body(rule: Rule, sentence: String) -> AnyView {
             open::close();
             send(Command::OpenNamedLesson(name.to_owned()));
         });
-        view! { <button data-do="rule-lesson" on:click=show>"Open its lesson"</button> }
+        view! {
+            <button data-do="rule-lesson" on:click=show>
+                "Open its lesson"
+            </button>
+        }
     });
     let cannot_switch = !rules::can_switch_off(rule);
     view! {
@@ -106,9 +111,13 @@ fn body(rule: Rule, sentence: String) -> AnyView {
             <p data-own-text="">{sentence}</p>
             {predict_and_find_out()}
             <div class="rule-switch" hidden=cannot_switch>
-                <p id="rules-effect">"The change takes effect at the shown instant, in a branch. Your live cluster is not affected."</p>
+                <p id="rules-effect">
+                    "The change takes effect at the shown instant, in a branch. Your live cluster is not affected."
+                </p>
                 <div class="rule-buttons">
-                    <button data-do="switch-rule" aria-describedby="rules-effect" on:click=switch>{text(label)}</button>
+                    <button data-do="switch-rule" aria-describedby="rules-effect" on:click=switch>
+                        {text(label)}
+                    </button>
                     {lesson}
                 </div>
             </div>

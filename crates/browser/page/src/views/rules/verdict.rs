@@ -15,23 +15,24 @@ pub(crate) fn VerdictPills() -> impl IntoView {
         let badges = pills(&panel.verdict).into_iter().enumerate();
         badges
             .map(|(position, pill)| match pill {
-                VerdictBadge::Broken {
-                    at,
-                    kind,
-                    what,
-                    why,
-                    title,
-                } => item(format!("{what} {why} {title}"), move || {
-                    view! {
-                        <span class="verdict bad" role="alert">
-                            <button data-do=format!("at {}", at.0) title=format!("{title}. Click to show this instant.")
-                                on:click=request(move || Request::LookAt(Some(at)))>
-                                <b>{kind}</b><span>{format!("✗ {what}")}</span><span>{why}</span>
-                            </button>
-                        </span>
-                    }
-                    .into_any()
-                }),
+                VerdictBadge::Broken { at, kind, what, why, title } => {
+                    item(format!("{what} {why} {title}"), move || {
+                        view! {
+                            <span class="verdict bad" role="alert">
+                                <button
+                                    data-do=format!("at {}", at.0)
+                                    title=format!("{title}. Click to show this instant.")
+                                    on:click=request(move || Request::LookAt(Some(at)))
+                                >
+                                    <b>{kind}</b>
+                                    <span>{format!("✗ {what}")}</span>
+                                    <span>{why}</span>
+                                </button>
+                            </span>
+                        }
+                        .into_any()
+                    })
+                }
                 VerdictBadge::Well { .. } => item(format!("{position}+"), move || badge("verdict ok", position)),
                 VerdictBadge::Open { .. } => item(position.to_string(), move || badge("verdict", position)),
             })
@@ -46,7 +47,14 @@ pub(crate) fn ViolationNotice() -> impl IntoView {
         Some(VerdictBadge::Broken { what, why, .. }) => format!("✗ {what} ({why})"),
         _ => String::new(),
     });
-    view! { <p class="notice bad violation" hidden=panel_flag(|panel| panel.verdict.violation.is_none() && panel.verdict.harms().next().is_none())>{sentence}</p> }
+    view! {
+        <p
+            class="notice bad violation"
+            hidden=panel_flag(|panel| panel.verdict.violation.is_none() && panel.verdict.harms().next().is_none())
+        >
+            {sentence}
+        </p>
+    }
 }
 
 /// A badge that opens the list of guarantees. The part after `·` is hidden in narrow windows.
@@ -62,10 +70,16 @@ fn badge(class: &'static str, position: usize) -> impl IntoView {
             _ => String::new(),
         })
     };
-    let (first, more, title) = (
-        part(|[first, ..]| first),
-        part(|[_, more, _]| more),
-        part(|[.., title]| title),
-    );
-    view! { <button class=class data-word="verdict linearizable" title=title on:click=act(|| dialog::open(dialog::GUARANTEES))>{first}<span>{more}</span></button> }
+    let (first, more, title) = (part(|[first, ..]| first), part(|[_, more, _]| more), part(|[.., title]| title));
+    view! {
+        <button
+            class=class
+            data-word="verdict linearizable"
+            title=title
+            on:click=act(|| dialog::open(dialog::GUARANTEES))
+        >
+            {first}
+            <span>{more}</span>
+        </button>
+    }
 }

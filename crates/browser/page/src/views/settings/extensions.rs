@@ -13,13 +13,7 @@ use crate::state::settings::Range;
 use crate::views::common::field;
 use crate::views::common::widgets::{self, flag, text};
 
-const PRIORITY: Range = Range {
-    label: "Priority",
-    unit: "",
-    least: 0.0,
-    most: PRIORITY_MAX as f64,
-    whole: true,
-};
+const PRIORITY: Range = Range { label: "Priority", unit: "", least: 0.0, most: PRIORITY_MAX as f64, whole: true };
 
 /// All switches and fields.
 #[component]
@@ -40,14 +34,21 @@ pub(crate) fn ExtensionSettings() -> impl IntoView {
         }
     });
     view! {
-        <details id="settings-extensions" on:toggle=show><summary>"Extensions"</summary>
-        <p class="hint"><span>"Most come from the dissertation of Diego Ongaro, an author of the Raft paper."</span>" "<span>{text(move |model| scope(model).to_owned())}</span></p>
-        <fieldset class="extensions" aria-label="Extensions" disabled=flag(are_fixed)>
-            {Feature::ALL.iter().copied().map(switch).collect_view()}
-            <h3>"Priorities"</h3>
-            <p class="hint">"When the leader is gone, the voter with the highest priority (0 to 100) starts the first election."</p>
-            <div class="priorities">{move || (1..=count.get() as u8).map(NodeId).map(priority).collect_view()}</div>
-        </fieldset>
+        <details id="settings-extensions" on:toggle=show>
+            <summary>"Extensions"</summary>
+            <p class="hint">
+                <span>"Most come from the dissertation of Diego Ongaro, an author of the Raft paper."</span>
+                " "
+                <span>{text(move |model| scope(model).to_owned())}</span>
+            </p>
+            <fieldset class="extensions" aria-label="Extensions" disabled=flag(are_fixed)>
+                {Feature::ALL.iter().copied().map(switch).collect_view()}
+                <h3>"Priorities"</h3>
+                <p class="hint">
+                    "When the leader is gone, the voter with the highest priority (0 to 100) starts the first election."
+                </p>
+                <div class="priorities">{move || (1..=count.get() as u8).map(NodeId).map(priority).collect_view()}</div>
+            </fieldset>
         </details>
     }
 }
@@ -75,9 +76,19 @@ fn switch(feature: Feature) -> impl IntoView {
         change_to(model().options().features.with(feature, event_target_checked(&event)));
     });
     view! {
-        <label class="row"><span>{feature_title(feature)}</span>
-            <input type="checkbox" data-feature=feature.name() prop:checked=flag(move |model| model.options().features.has(feature)) on:change=changed />
-            <small><span>{purpose(feature)}</span>" "<i>{feature.source().to_string()}</i></small>
+        <label class="row">
+            <span>{feature_title(feature)}</span>
+            <input
+                type="checkbox"
+                data-feature=feature.name()
+                prop:checked=flag(move |model| model.options().features.has(feature))
+                on:change=changed
+            />
+            <small>
+                <span>{purpose(feature)}</span>
+                " "
+                <i>{feature.source().to_string()}</i>
+            </small>
         </label>
     }
 }
@@ -105,9 +116,7 @@ fn priority(id: NodeId) -> impl IntoView {
     let set = move |value: f64| {
         send(UserAction::SetPriority(id, value as u8));
         if !model().shows_past() {
-            send(Command::ChangeSettings(settings_with(|settings| {
-                settings.extensions.set_priority(id, value as u8)
-            })));
+            send(Command::ChangeSettings(settings_with(|settings| settings.extensions.set_priority(id, value as u8))));
         }
     };
     view! {

@@ -59,10 +59,20 @@ impl Theme {
 #[component]
 pub(crate) fn ThemeButton() -> impl IntoView {
     view! {
-        <button id="theme-button" title="Theme: light, dark or the system's (T)"
+        <button
+            id="theme-button"
+            title="Theme: light, dark or the system's (T)"
             aria-label=text(|_| format!("Theme: {}", Theme::shown().name()))
-            on:click=act(|| Theme::shown().next().show())>
-            {text(|_| match Theme::shown() { Theme::System => "◐", Theme::Light => "☀", Theme::Dark => "☾" }.to_owned())}
+            on:click=act(|| Theme::shown().next().show())
+        >
+            {text(|_| {
+                match Theme::shown() {
+                    Theme::System => "◐",
+                    Theme::Light => "☀",
+                    Theme::Dark => "☾",
+                }
+                    .to_owned()
+            })}
         </button>
     }
 }

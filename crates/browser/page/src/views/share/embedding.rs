@@ -31,9 +31,7 @@ const PARTS: [(&str, &str, u32); 6] = [
 
 /// Applies the setting `embed` of the address.
 pub(crate) fn start() {
-    let part = PARTS
-        .into_iter()
-        .find(|(word, ..)| stored_settings::address_says("embed", word));
+    let part = PARTS.into_iter().find(|(word, ..)| stored_settings::address_says("embed", word));
     if let (Some((word, ..)), Some(page)) = (part, browser::find("#page")) {
         let _ = page.set_attribute("data-embed", word);
         if word == "logs" {
@@ -45,9 +43,7 @@ pub(crate) fn start() {
 
 /// Reports whether the address asks for a frame without the timeline.
 pub(crate) fn has_no_timeline() -> bool {
-    ["cluster", "logs", "console"]
-        .iter()
-        .any(|word| stored_settings::address_says("embed", word))
+    ["cluster", "logs", "console"].iter().any(|word| stored_settings::address_says("embed", word))
 }
 
 /// The link from a frame to the whole page.
@@ -64,7 +60,11 @@ pub(crate) fn WholePage() -> impl IntoView {
             copy_link(link.clone());
         }
     });
-    view! { <a class="whole-page" target="_blank" rel="noopener" href=href on:click=open>"Open the whole page"</a> }
+    view! {
+        <a class="whole-page" target="_blank" rel="noopener" href=href on:click=open>
+            "Open the whole page"
+        </a>
+    }
 }
 
 /// Opens an address in a new tab. Returns `None` if the browser refuses.
@@ -86,16 +86,18 @@ pub(crate) fn EmbedDialog() -> impl IntoView {
     let has_lesson = || learning().lesson.read().is_some();
     let chosen = move || {
         let possible = |word: &str| word != "lesson" || has_lesson();
-        let part = PARTS
-            .into_iter()
-            .find(|(word, ..)| picked.get().as_deref() == Some(*word) && possible(word));
+        let part = PARTS.into_iter().find(|(word, ..)| picked.get().as_deref() == Some(*word) && possible(word));
         part.unwrap_or(PARTS[0])
     };
     let nodes = RwSignal::new(model().founders());
     let link = move || frame_link(chosen().0, nodes.get());
     let code = move || link().frame_code(chosen().2);
     let options = PARTS.map(|(word, name, ..)| {
-        view! { <option value=word disabled=move || word == "lesson" && !has_lesson()>{name}</option> }
+        view! {
+            <option value=word disabled=move || word == "lesson" && !has_lesson()>
+                {name}
+            </option>
+        }
     });
     let pick = widgets::on(move |event: Event| {
         picked.set(Some(event_target_value(&event)));
@@ -111,20 +113,50 @@ pub(crate) fn EmbedDialog() -> impl IntoView {
     view! {
         <dialog id=DIALOG aria-labelledby="embed-title">
             <h2 id="embed-title">"Embed in another page"</h2>
-            <label class="row"><span>"What to show"</span>
-                <select prop:value=move || chosen().0 on:change=pick>{options.collect_view()}</select>
-            </label>
-            <label class="row"><span>"Nodes"</span>
-                <select data-do="frame-nodes" on:change=widgets::on(move |event: Event| nodes.set(event_target_value(&event).parse().unwrap_or(1)))>
-                    {(1..=WORKERS_MAX).map(|count| view! { <option value=count selected=count == nodes.get_untracked()>{count}</option> }).collect_view()}
+            <label class="row">
+                <span>"What to show"</span>
+                <select prop:value=move || chosen().0 on:change=pick>
+                    {options.collect_view()}
                 </select>
             </label>
-            <p>"The frame shows the open lesson or the edit of the shown run, or else a live cluster. To embed the shown instant, use Share ▸ More ▸ Link to this instant first."</p>
-            <textarea class="mono" rows="4" readonly aria-label="Code of the frame"
-                prop:value=text(move |_| if is_open() { code() } else { String::new() })></textarea>
+            <label class="row">
+                <span>"Nodes"</span>
+                <select
+                    data-do="frame-nodes"
+                    on:change=widgets::on(move |event: Event| {
+                        nodes.set(event_target_value(&event).parse().unwrap_or(1))
+                    })
+                >
+                    {(1..=WORKERS_MAX)
+                        .map(|count| {
+                            view! {
+                                <option value=count selected=count == nodes.get_untracked()>
+                                    {count}
+                                </option>
+                            }
+                        })
+                        .collect_view()}
+                </select>
+            </label>
+            <p>
+                "The frame shows the open lesson or the edit of the shown run, or else a live cluster. To embed the shown instant, use Share ▸ More ▸ Link to this instant first."
+            </p>
+            <textarea
+                class="mono"
+                rows="4"
+                readonly
+                aria-label="Code of the frame"
+                prop:value=text(move |_| if is_open() { code() } else { String::new() })
+            ></textarea>
             <p>{text(move |_| if is_open() { link().with_warnings("") } else { String::new() })}</p>
-            <p><button on:click=copy>"Copy the code"</button>" "<span role="status">{outcome}</span></p>
-            <div class="dialog-buttons"><button on:click=act(|| dialog::close(DIALOG))>"Close"</button></div>
+            <p>
+                <button on:click=copy>"Copy the code"</button>
+                " "
+                <span role="status">{outcome}</span>
+            </p>
+            <div class="dialog-buttons">
+                <button on:click=act(|| dialog::close(DIALOG))>"Close"</button>
+            </div>
         </dialog>
     }
 }

@@ -256,8 +256,7 @@ impl Sharing {
         if clipboard::copy(&self.address.get_untracked()).await {
             return self.status.set("The link is on the clipboard.".to_owned());
         }
-        self.status
-            .set("The browser does not let this page use the clipboard. Copy the link from here:".to_owned());
+        self.status.set("The browser does not let this page use the clipboard. Copy the link from here:".to_owned());
         // By then, the field has the link.
         browser::next_frame(move || self.select());
     }
@@ -284,7 +283,11 @@ pub(crate) fn episode_options(episodes: RwSignal<Episodes>, chosen: RwSignal<usi
             let name = format!("{} · {}", widgets::clock(episode.began), episode.title);
             item(format!("{position} {name}"), move || {
                 let is_chosen: Flag = Box::new(move || chosen.get() == position);
-                view! { <option value=position.to_string() prop:selected=is_chosen>{name}</option> }
+                view! {
+                    <option value=position.to_string() prop:selected=is_chosen>
+                        {name}
+                    </option>
+                }
             })
         };
         episodes.read().all.iter().enumerate().map(option).collect()
@@ -295,13 +298,7 @@ pub(crate) fn episode_options(episodes: RwSignal<Episodes>, chosen: RwSignal<usi
 #[component]
 pub(crate) fn LinkDialog() -> impl IntoView {
     let sharing = sharing();
-    let Sharing {
-        episodes,
-        first,
-        last,
-        address,
-        ..
-    } = sharing;
+    let Sharing { episodes, first, last, address, .. } = sharing;
     let is_page = move || sharing.way.get() == Way::Page;
     // The buttons keep the focus while a file is made, so they are never disabled.
     let unless_saving = move |then: fn(Sharing)| {
@@ -334,22 +331,59 @@ pub(crate) fn LinkDialog() -> impl IntoView {
     }));
     view! {
         <dialog id=DIALOG aria-labelledby="link-title">
-            <h2 id="link-title" tabindex="-1" autofocus>{text(move |_| if is_page() { "Save as a page" } else { "Copy link" }.to_owned())}</h2>
-            <p class="link-status" role="status">{text(move |_| sharing.status.get())}</p>
-            <input node_ref=sharing.field readonly aria-label="Link" hidden=flag(move |_| is_page()) prop:value=text(move |_| address.get()) on:click=act(move || sharing.select()) />
-            <div class="link-contents" role="status">{contents}</div>
+            <h2 id="link-title" tabindex="-1" autofocus>
+                {text(move |_| if is_page() { "Save as a page" } else { "Copy link" }.to_owned())}
+            </h2>
+            <p class="link-status" role="status">
+                {text(move |_| sharing.status.get())}
+            </p>
+            <input
+                node_ref=sharing.field
+                readonly
+                aria-label="Link"
+                hidden=flag(move |_| is_page())
+                prop:value=text(move |_| address.get())
+                on:click=act(move || sharing.select())
+            />
+            <div class="link-contents" role="status">
+                {contents}
+            </div>
             <div class="link-ends" hidden=flag(move |_| episodes.read().all.is_empty())>
-                <label><span>"First episode"</span><select on:change=set_first>{episode_options(episodes, first)}</select></label>
-                <label><span>"Last episode"</span><select on:change=set_last>{episode_options(episodes, last)}</select></label>
-                <button data-do="whole-run" on:click=whole>"Whole run"</button>
+                <label>
+                    <span>"First episode"</span>
+                    <select on:change=set_first>{episode_options(episodes, first)}</select>
+                </label>
+                <label>
+                    <span>"Last episode"</span>
+                    <select on:change=set_last>{episode_options(episodes, last)}</select>
+                </label>
+                <button data-do="whole-run" on:click=whole>
+                    "Whole run"
+                </button>
             </div>
             <div class="dialog-buttons">
-                <button data-do="save-fresh" hidden=flag(move |_| !is_page() || sharing.inside.get() == Some(Inside::Ending(String::new())))
-                    data-next="[data-do=save-again]" on:click=unless_saving(|_| save_fresh())>"Save with nothing inside"</button>
-                <button data-do="save-again" disabled=flag(move |_| sharing.inside.read().is_none()) on:click=unless_saving(|sharing| browser::spawn(sharing.save()))>
+                <button
+                    data-do="save-fresh"
+                    hidden=flag(move |_| !is_page() || sharing.inside.get() == Some(Inside::Ending(String::new())))
+                    data-next="[data-do=save-again]"
+                    on:click=unless_saving(|_| save_fresh())
+                >
+                    "Save with nothing inside"
+                </button>
+                <button
+                    data-do="save-again"
+                    disabled=flag(move |_| sharing.inside.read().is_none())
+                    on:click=unless_saving(|sharing| browser::spawn(sharing.save()))
+                >
                     {text(move |_| if is_page() { "Save again" } else { "Save as a page" }.to_owned())}
                 </button>
-                <button hidden=flag(move |_| is_page()) disabled=flag(move |_| address.read().is_empty()) on:click=act(move || browser::spawn(sharing.copy()))>"Copy again"</button>
+                <button
+                    hidden=flag(move |_| is_page())
+                    disabled=flag(move |_| address.read().is_empty())
+                    on:click=act(move || browser::spawn(sharing.copy()))
+                >
+                    "Copy again"
+                </button>
                 <button on:click=act(|| dialog::close(DIALOG))>"Close"</button>
             </div>
         </dialog>

@@ -26,10 +26,21 @@ pub(crate) fn Introduction() -> impl IntoView {
             <IntroductionLine />
             <div>
                 <b hidden=flag(|model| !is_readers_turn(model))>"Your turn: click a node to crash or start it."</b>
-                <button data-do="back-to-shared" hidden=flag(move |model| !is_away(model))
-                    on:click=act(|| send(Command::ShowSharedRun))>"Back to the shared run"</button>
+                <button
+                    data-do="back-to-shared"
+                    hidden=flag(move |model| !is_away(model))
+                    on:click=act(|| send(Command::ShowSharedRun))
+                >
+                    "Back to the shared run"
+                </button>
             </div>
-            <button data-do="hide-introduction" aria-label="Hide the introduction" on:click=act(|| send(Command::ForgetSharedRun))>"✕"</button>
+            <button
+                data-do="hide-introduction"
+                aria-label="Hide the introduction"
+                on:click=act(|| send(Command::ForgetSharedRun))
+            >
+                "✕"
+            </button>
         </div>
     }
 }

@@ -97,9 +97,7 @@ impl Pictures {
     fn draw_rest_on_arrival(self) {
         Effect::new(move || {
             signals().story.track();
-            let is_longer = model()
-                .other_story()
-                .is_some_and(|told| told.until > self.episodes.read_untracked().end);
+            let is_longer = model().other_story().is_some_and(|told| told.until > self.episodes.read_untracked().end);
             if self.awaits_rest.get() && is_longer {
                 untrack(|| self.load(true));
             }
@@ -120,16 +118,11 @@ impl Pictures {
             .iter()
             .enumerate()
             .flat_map(|(position, it)| (0..it.sentences.len()).map(move |told| (position, told)));
-        let mut chosen: Vec<Choice> = all
-            .filter(|(position, _)| is_whole_run || *position == episodes.shown)
-            .collect();
+        let mut chosen: Vec<Choice> = all.filter(|(position, _)| is_whole_run || *position == episodes.shown).collect();
         if is_whole_run {
             chosen.drain(..chosen.len().saturating_sub(EXAMINED_MAX));
             let frames = self.frames(&mut chosen).await?;
-            chosen = turning_points(&frames)
-                .into_iter()
-                .map(|position| chosen[position])
-                .collect();
+            chosen = turning_points(&frames).into_iter().map(|position| chosen[position]).collect();
         }
         self.chosen.set(chosen);
         browser::next_frame(|| {
@@ -172,10 +165,7 @@ impl Pictures {
     /// Adds a frame for the instant in the field.
     async fn add_instant(self) -> Result<(), String> {
         let seconds = self.seconds.get_untracked().map_or(f64::NAN, |it| it.value_as_number());
-        let (at, end) = (
-            Instant((seconds * 1e6).round() as u64),
-            self.episodes.read_untracked().end,
-        );
+        let (at, end) = (Instant((seconds * 1e6).round() as u64), self.episodes.read_untracked().end);
         let end = end.max(model().shown_at());
         if seconds.is_nan() || seconds < 0.0 || at > end {
             return Err(format!("Choose an instant up to {end}."));
@@ -195,10 +185,14 @@ impl Pictures {
             self.instants.update(|all| all.retain(|other| *other != at));
             self.attempt(self.draw());
         };
-        item(
-            at.to_string(),
-            move || view! { <label><input type="checkbox" checked on:change=widgets::on(remove) /><span>{at.to_string()}</span></label> },
-        )
+        item(at.to_string(), move || {
+            view! {
+                <label>
+                    <input type="checkbox" checked on:change=widgets::on(remove) />
+                    <span>{at.to_string()}</span>
+                </label>
+            }
+        })
     }
 
     /// Draws the chosen sentences. The recorder answers in order, so the last choice is drawn last.
@@ -210,15 +204,8 @@ impl Pictures {
             return Err(format!("Choose 1 to {FRAMES_MAX} sentences."));
         }
 
-        let drawn = strip(
-            &frames,
-            if self.shows_terms.get_untracked() {
-                Detail::Terms
-            } else {
-                Detail::Plain
-            },
-            &translated,
-        );
+        let drawn =
+            strip(&frames, if self.shows_terms.get_untracked() { Detail::Terms } else { Detail::Plain }, &translated);
         if let Some(canvas) = self.canvas.get_untracked()
             && let Ok(Some(context)) = canvas.get_context("2d")
         {
@@ -226,20 +213,17 @@ impl Pictures {
             canvas.set_height((drawn.size.1 * RATIO) as u32);
             let context: CanvasRenderingContext2d = context.unchecked_into();
             let _ = context.set_transform(RATIO, 0.0, 0.0, RATIO, 0.0, 0.0);
-            figure::paint(&context, &drawn, "Arial,sans-serif", &|colour| {
-                colour.on_white().to_owned()
-            });
+            figure::paint(&context, &drawn, "Arial,sans-serif", &|colour| colour.on_white().to_owned());
         }
         self.figure.set(Some(drawn));
         Ok(())
     }
 
     fn toggle(self, choice: Choice) {
-        self.chosen
-            .update(|chosen| match chosen.iter().position(|it| *it == choice) {
-                Some(position) => drop(chosen.remove(position)),
-                None => chosen.push(choice),
-            });
+        self.chosen.update(|chosen| match chosen.iter().position(|it| *it == choice) {
+            Some(position) => drop(chosen.remove(position)),
+            None => chosen.push(choice),
+        });
         self.attempt(self.draw());
     }
 
@@ -247,20 +231,12 @@ impl Pictures {
     fn png(self) -> Promise {
         let canvas = JsValue::from(self.canvas.get_untracked());
         Promise::new(&mut |resolve, _| {
-            drop(
-                browser::get(&canvas, "toBlob")
-                    .unchecked_into::<Function>()
-                    .call1(&canvas, &resolve),
-            )
+            drop(browser::get(&canvas, "toBlob").unchecked_into::<Function>().call1(&canvas, &resolve))
         })
     }
 
     async fn save(self, is_svg: bool) -> Result<(), String> {
-        let name = if is_svg {
-            "ftqueue-strip.svg"
-        } else {
-            "ftqueue-strip.png"
-        };
+        let name = if is_svg { "ftqueue-strip.svg" } else { "ftqueue-strip.png" };
         let file = match self.figure.get_untracked().filter(|_| is_svg) {
             Some(figure) => {
                 web_sys::File::new_with_u8_array_sequence(&Array::of1(&Uint8Array::from(figure.svg().as_bytes())), name)
@@ -268,8 +244,7 @@ impl Pictures {
             }
             None => JsFuture::from(self.png()).await,
         };
-        file.and_then(|file| browser::download(name, &file))
-            .map_err(|why| browser::error_text(&why))
+        file.and_then(|file| browser::download(name, &file)).map_err(|why| browser::error_text(&why))
     }
 
     async fn copy(self) -> Result<(), String> {
@@ -284,10 +259,25 @@ impl Pictures {
     fn choices(self, position: usize, episode: story::Episode) -> AnyView {
         let choice = |(told, sentence): (usize, &Sentence)| {
             let is_chosen: Flag = Box::new(move || self.chosen.read().contains(&(position, told)));
-            view! { <label><input type="checkbox" prop:checked=is_chosen on:change=widgets::on(move |_: Event| self.toggle((position, told))) /><span>{sentence.claim.to_string()}</span></label> }
+            view! {
+                <label>
+                    <input
+                        type="checkbox"
+                        prop:checked=is_chosen
+                        on:change=widgets::on(move |_: Event| self.toggle((position, told)))
+                    />
+                    <span>{sentence.claim.to_string()}</span>
+                </label>
+            }
         };
         let sentences = episode.sentences.iter().enumerate().map(choice).collect_view();
-        view! { <fieldset><legend>{episode.title}</legend>{sentences}</fieldset> }.into_any()
+        view! {
+            <fieldset>
+                <legend>{episode.title}</legend>
+                {sentences}
+            </fieldset>
+        }
+        .into_any()
     }
 }
 
@@ -297,29 +287,13 @@ pub(crate) fn PictureDialog() -> impl IntoView {
     let pictures = PICTURES.with(|pictures| *pictures);
     pictures.draw_rest_on_arrival();
     let choices = list(Box::new(move || {
-        let told = pictures
-            .episodes
-            .get()
-            .all
-            .into_iter()
-            .enumerate()
-            .filter(|(_, it)| !it.sentences.is_empty());
+        let told = pictures.episodes.get().all.into_iter().enumerate().filter(|(_, it)| !it.sentences.is_empty());
         let key = |position, it: &story::Episode| {
-            it.sentences
-                .iter()
-                .fold(format!("{position}"), |key, told| format!("{key}{}", told.claim))
+            it.sentences.iter().fold(format!("{position}"), |key, told| format!("{key}{}", told.claim))
         };
-        told.map(|(position, it)| item(key(position, &it), move || pictures.choices(position, it)))
-            .collect()
+        told.map(|(position, it)| item(key(position, &it), move || pictures.choices(position, it))).collect()
     }));
-    let instants = list(Box::new(move || {
-        pictures
-            .instants
-            .get()
-            .into_iter()
-            .map(|at| pictures.instant(at))
-            .collect()
-    }));
+    let instants = list(Box::new(move || pictures.instants.get().into_iter().map(|at| pictures.instant(at)).collect()));
     let set_terms = widgets::on(move |event: Event| {
         pictures.shows_terms.set(event_target_checked(&event));
         pictures.attempt(pictures.draw());
@@ -327,28 +301,72 @@ pub(crate) fn PictureDialog() -> impl IntoView {
     let lacks_picture = move || flag(move |_| pictures.figure.read().is_none());
     view! {
         <dialog id=DIALOG aria-labelledby="picture-title">
-            <h2 id="picture-title" tabindex="-1" autofocus>"Picture"</h2>
+            <h2 id="picture-title" tabindex="-1" autofocus>
+                "Picture"
+            </h2>
             <div class="picture-options">
                 <button on:click=act(move || pictures.attempt(pictures.suggest(false)))>"This episode"</button>
-                <button data-do="turning-points" on:click=act(move || pictures.attempt(pictures.suggest(true)))>"Where the logs change"</button>
-                <label><input type="checkbox" prop:checked=flag(move |_| pictures.shows_terms.get()) on:change=set_terms /><span>"Terms in the entries, as in the paper"</span></label>
-                <label><span>"Any instant, in seconds"</span><input type="number" min="0" step="any" node_ref=pictures.seconds /></label>
-                <button data-do="add-instant" on:click=act(move || pictures.attempt(pictures.add_instant()))>"Add this instant"</button>
+                <button data-do="turning-points" on:click=act(move || pictures.attempt(pictures.suggest(true)))>
+                    "Where the logs change"
+                </button>
+                <label>
+                    <input type="checkbox" prop:checked=flag(move |_| pictures.shows_terms.get()) on:change=set_terms />
+                    <span>"Terms in the entries, as in the paper"</span>
+                </label>
+                <label>
+                    <span>"Any instant, in seconds"</span>
+                    <input type="number" min="0" step="any" node_ref=pictures.seconds />
+                </label>
+                <button data-do="add-instant" on:click=act(move || pictures.attempt(pictures.add_instant()))>
+                    "Add this instant"
+                </button>
                 {instants}
             </div>
             <p class="picture-rest" hidden=flag(|_| later_last_step().is_none())>
                 <span>"This run goes on in later steps, which the picture lacks."</span>
-                <button data-do="later-steps" class="on" data-next="[data-do=save-png]" on:click=act(move || pictures.add_later_steps())>"Add the later steps"</button>
+                <button
+                    data-do="later-steps"
+                    class="on"
+                    data-next="[data-do=save-png]"
+                    on:click=act(move || pictures.add_later_steps())
+                >
+                    "Add the later steps"
+                </button>
             </p>
             <div class="picture-body">
                 <div class="picture-choices">{choices}</div>
-                <div class="picture-frame" tabindex="0"><canvas node_ref=pictures.canvas role="img" aria-label="The picture" hidden=lacks_picture()></canvas></div>
+                <div class="picture-frame" tabindex="0">
+                    <canvas
+                        node_ref=pictures.canvas
+                        role="img"
+                        aria-label="The picture"
+                        hidden=lacks_picture()
+                    ></canvas>
+                </div>
             </div>
             <div class="dialog-buttons">
                 <p role="status">{text(move |_| pictures.outcome.get())}</p>
-                <button data-do="copy-png" disabled=lacks_picture() on:click=act(move || pictures.attempt(pictures.copy()))>"Copy PNG"</button>
-                <button data-do="save-png" disabled=lacks_picture() on:click=act(move || pictures.attempt(pictures.save(false)))>"Save PNG"</button>
-                <button data-do="save-svg" disabled=lacks_picture() on:click=act(move || pictures.attempt(pictures.save(true)))>"Save SVG"</button>
+                <button
+                    data-do="copy-png"
+                    disabled=lacks_picture()
+                    on:click=act(move || pictures.attempt(pictures.copy()))
+                >
+                    "Copy PNG"
+                </button>
+                <button
+                    data-do="save-png"
+                    disabled=lacks_picture()
+                    on:click=act(move || pictures.attempt(pictures.save(false)))
+                >
+                    "Save PNG"
+                </button>
+                <button
+                    data-do="save-svg"
+                    disabled=lacks_picture()
+                    on:click=act(move || pictures.attempt(pictures.save(true)))
+                >
+                    "Save SVG"
+                </button>
                 <button on:click=act(|| dialog::close(DIALOG))>"Close"</button>
             </div>
         </dialog>

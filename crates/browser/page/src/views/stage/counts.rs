@@ -49,10 +49,12 @@ pub(crate) fn Counts(source: Source) -> impl IntoView {
         place_all(&layer, &source.peek(|screen| cuts::walls(screen.cluster)))
     };
     free_room::keep_arranged(source, Signal::derive(move || !all.read().is_empty()), Rc::new(arrange));
-    let counts = list(Box::new(move || {
-        current(all).iter().map(|it| one(all, it.id)).collect()
-    }));
-    view! { <div class="counts" node_ref=layer>{counts}</div> }
+    let counts = list(Box::new(move || current(all).iter().map(|it| one(all, it.id)).collect()));
+    view! {
+        <div class="counts" node_ref=layer>
+            {counts}
+        </div>
+    }
 }
 
 fn shown(screen: &Screen) -> Vec<Shown> {
@@ -63,20 +65,13 @@ fn shown(screen: &Screen) -> Vec<Shown> {
     // At full speed a count would only flicker, unless its leader is stuck.
     let is_fast = screen.is_calm() && screen.page().is_some_and(|page| page.slowed().is_none());
     let told = screen.page().filter(|_| !is_fast).and_then(|page| {
-        page.shown_sentence()
-            .filter(|told| !page.shows_other_end() || screen.at().since(told.at) <= TOLD_MAX)
+        page.shown_sentence().filter(|told| !page.shows_other_end() || screen.at().since(told.at) <= TOLD_MAX)
     });
     let lanes = screen.page().map(|page| page.shown_lanes());
     let is_stuck = |leader: &Node| {
-        !cluster
-            .tally_for(leader, &|it| {
-                it.runs() && !it.paused && cluster.are_linked(it.id, leader.id)
-            })
-            .is_enough()
+        !cluster.tally_for(leader, &|it| it.runs() && !it.paused && cluster.are_linked(it.id, leader.id)).is_enough()
     };
-    let counting = cluster
-        .nodes()
-        .filter(|node| !is_fast || (node.role() == Some(Role::Leader) && is_stuck(node)));
+    let counting = cluster.nodes().filter(|node| !is_fast || (node.role() == Some(Role::Leader) && is_stuck(node)));
     let mut all: Vec<Shown> = counting
         .filter(|node| !(screen.hides_pre_votes() && will_pass_pre_vote(cluster, node)))
         .filter_map(|node| {
@@ -87,13 +82,7 @@ fn shown(screen: &Screen) -> Vec<Shown> {
                     .unwrap_or_else(|| format!("#{index}")),
                 _ => String::new(),
             };
-            Some(Shown {
-                id: node.id,
-                words: count.words(node),
-                count,
-                sign,
-                is_minor: true,
-            })
+            Some(Shown { id: node.id, words: count.words(node), count, sign, is_minor: true })
         })
         .collect();
     // The large one comes first, so it has the first choice of room.
@@ -112,11 +101,7 @@ fn one(all: Memo<Vec<Shown>>, id: NodeId) -> Item {
         };
         let row = move |position: usize| {
             list(Box::new(move || {
-                current(all)
-                    .iter()
-                    .find(|it| it.id == id)
-                    .map(|it| slots(&it.count, position))
-                    .unwrap_or_default()
+                current(all).iter().find(|it| it.id == id).map(|it| slots(&it.count, position)).unwrap_or_default()
             }))
         };
         view! {
@@ -133,24 +118,14 @@ fn slots(count: &Count, position: usize) -> Vec<Item> {
     let Some(row) = count.rows.get(position) else {
         return Vec::new();
     };
-    let name = (count.rows.len() > 1).then(|| {
-        item(
-            String::new(),
-            move || view! { <small>{if position == 0 { "old" } else { "new" }}</small> },
-        )
-    });
+    let name = (count.rows.len() > 1)
+        .then(|| item(String::new(), move || view! { <small>{if position == 0 { "old" } else { "new" }}</small> }));
     let slot = |place: usize| {
         let number = row.filled.get(place).map(|id| id.0.to_string()).unwrap_or_default();
-        let marks = [
-            (!number.is_empty(), "filled"),
-            (place + 1 == row.needed, "decides"),
-            (place >= row.needed, "spare"),
-        ];
+        let marks =
+            [(!number.is_empty(), "filled"), (place + 1 == row.needed, "decides"), (place >= row.needed, "spare")];
         let class = marks.map(|(is_so, name)| if is_so { name } else { "" }).join(" ");
-        item(
-            format!("{place} {number} {class}"),
-            move || view! { <i class=class>{number}</i> },
-        )
+        item(format!("{place} {number} {class}"), move || view! { <i class=class>{number}</i> })
     };
     name.into_iter().chain((0..row.all).map(slot)).collect()
 }
@@ -159,10 +134,7 @@ fn slots(count: &Count, position: usize) -> Vec<Item> {
 /// Returns whether one has moved.
 fn place_all(layer: &Element, walls: &[Group]) -> Option<bool> {
     let ring = layer.parent_element()?;
-    let (stage, space) = (
-        ring.get_bounding_client_rect(),
-        ring.parent_element()?.get_bounding_client_rect(),
-    );
+    let (stage, space) = (ring.get_bounding_client_rect(), ring.parent_element()?.get_bounding_client_rect());
     let (nodes, width) = (browser::find_all(&ring, ".node").len(), stage.width());
     let centre = |id: u8| {
         let (x, y) = centre_of(NodeId(id), nodes);
@@ -188,16 +160,10 @@ fn place_all(layer: &Element, walls: &[Group]) -> Option<bool> {
             let size = element.get_bounding_client_rect();
             let half = (size.width() / 2.0, size.height() / 2.0);
             let least = (space.left() - stage.left() + half.0, space.top() - stage.top() + half.1);
-            let most = (
-                least.0 + space.width() - size.width(),
-                least.1 + space.height() - size.height(),
-            );
+            let most = (least.0 + space.width() - size.width(), least.1 + space.height() - size.height());
             let is_inside = |(x, y): Point| (least.0..=most.0).contains(&x) && (least.1..=most.1).contains(&y);
             let distance = |(x, y): Point, node: Point| {
-                Math::hypot(
-                    ((x - node.0).abs() - half.0).max(0.0),
-                    ((y - node.1).abs() - half.1).max(0.0),
-                )
+                Math::hypot(((x - node.0).abs() - half.0).max(0.0), ((y - node.1).abs() - half.1).max(0.0))
             };
             let is_on_side =
                 |(x, y): Point| are_on_one_side(walls, (x / width, y / width), (own.0 / width, own.1 / width));
@@ -206,14 +172,9 @@ fn place_all(layer: &Element, walls: &[Group]) -> Option<bool> {
                 (corners.iter()).all(|(x, y)| is_on_side((place.0 + x * half.0, place.1 + y * half.1)))
                     && (1..=nodes as u8).all(|other| distance(place, centre(other)) + 1.0 >= distance(place, own))
             };
-            let outwards = (
-                (own.0 - width / 2.0 - 1.0).signum() * half.0,
-                (own.1 - width * ASPECT / 2.0).signum() * half.1 / 2.0,
-            );
-            let wanted = (
-                (own.0 + outwards.0).max(least.0).min(most.0),
-                (own.1 + outwards.1).max(least.1).min(most.1),
-            );
+            let outwards =
+                ((own.0 - width / 2.0 - 1.0).signum() * half.0, (own.1 - width * ASPECT / 2.0).signum() * half.1 / 2.0);
+            let wanted = ((own.0 + outwards.0).max(least.0).min(most.0), (own.1 + outwards.1).max(least.1).min(most.1));
             let is_allowed = |place| is_inside(place) && part_beside.is_none_or(|part| is_beside(place, part));
             let (x, y) = room.take(wanted, (half.0 + gap, half.1 + gap), width / 1.5, &is_allowed)?;
             Some(format!("{}px {}px", (x - half.0) as i32, (y - half.1) as i32))

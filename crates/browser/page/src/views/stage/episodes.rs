@@ -68,10 +68,8 @@ pub(crate) fn Episodes() -> impl IntoView {
     }));
     let (width, followed) = (Cell::new(0), Cell::new((0.0, 0)));
     frames::on_frame(move || {
-        if let Some((canvas, body)) = canvas
-            .get_untracked()
-            .zip(body())
-            .filter(|_| !model().is_unfolded(Part::Timeline))
+        if let Some((canvas, body)) =
+            canvas.get_untracked().zip(body()).filter(|_| !model().is_unfolded(Part::Timeline))
         {
             if seen_px.get_untracked() != body.client_width() {
                 seen_px.set(body.client_width());
@@ -90,9 +88,12 @@ pub(crate) fn Episodes() -> impl IntoView {
     view! {
         <div class="episodes">
             <div class="episode-titles" role="group" aria-label="Episodes">
-                <p hidden=flag(move |_| offered_time.read().is_none())>"The instants to choose from"</p>{titles}
+                <p hidden=flag(move |_| offered_time.read().is_none())>"The instants to choose from"</p>
+                {titles}
             </div>
-            <canvas node_ref=canvas aria-hidden="true"
+            <canvas
+                node_ref=canvas
+                aria-hidden="true"
                 on:pointerdown=widgets::on(move |event: PointerEvent| {
                     if event.button() == 0 {
                         let _ = canvas.get_untracked().map(|canvas| canvas.set_pointer_capture(event.pointer_id()));
@@ -112,7 +113,8 @@ pub(crate) fn Episodes() -> impl IntoView {
                     }
                 })
                 on:pointercancel=widgets::on(move |_: PointerEvent| on_cancel.set(None))
-                on:wheel=widgets::on(scroll_sideways)></canvas>
+                on:wheel=widgets::on(scroll_sideways)
+            ></canvas>
         </div>
     }
 }
@@ -155,9 +157,11 @@ fn axis(model: &Model) -> FoldedAxis {
 /// Returns how many of the last episodes must be in view together, if a step of a lesson points at the timeline.
 fn pointed_at(model: &Model) -> Option<usize> {
     let step = (learning().lesson).with_untracked(|view| Some(view.as_ref()?.bookmark.step))?;
-    model
-        .shows_run_of(|view| view.lights.area == Some(Area::Timeline))
-        .then_some(if step == 0 { EPISODES_SHOWN } else { 2 })
+    model.shows_run_of(|view| view.lights.area == Some(Area::Timeline)).then_some(if step == 0 {
+        EPISODES_SHOWN
+    } else {
+        2
+    })
 }
 
 /// Returns the width of a title in pixels. It depends on the fonts of the system.
@@ -180,7 +184,11 @@ fn ruler() -> Option<CanvasRenderingContext2d> {
 fn title(number: u32, title: String, x: f64) -> Item {
     let left = format!("{}px", x as i32);
     item(format!("{number} {left} {title}"), move || {
-        view! { <button style:left=left title="Replay in slow motion" on:click=act(move || replay(number))>{title}</button> }
+        view! {
+            <button style:left=left title="Replay in slow motion" on:click=act(move || replay(number))>
+                {title}
+            </button>
+        }
     })
 }
 
@@ -213,17 +221,10 @@ fn look_at(x: f64) {
 
 fn scroll_sideways(event: WheelEvent) {
     let can_scroll = |body: &HtmlElement| body.scroll_width() > body.client_width() && !event.ctrl_key();
-    if let Some(body) = body()
-        .filter(can_scroll)
-        .filter(|_| event.delta_y().abs() > event.delta_x().abs())
-    {
+    if let Some(body) = body().filter(can_scroll).filter(|_| event.delta_y().abs() > event.delta_x().abs()) {
         event.prevent_default();
         // Some browsers count lines, most count pixels.
-        let unit = if event.delta_mode() == WheelEvent::DOM_DELTA_LINE {
-            20.0
-        } else {
-            1.0
-        };
+        let unit = if event.delta_mode() == WheelEvent::DOM_DELTA_LINE { 20.0 } else { 1.0 };
         body.set_scroll_left(body.scroll_left() + (event.delta_y() * unit) as i32);
     }
 }
@@ -237,11 +238,7 @@ fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, follo
     if width.replace(needed) != needed {
         let _ = body.style().set_property("--axis-px", &format!("{needed}px"));
     }
-    let x = if model.shows_past() {
-        axis.x(model.shown_at())
-    } else {
-        end
-    };
+    let x = if model.shows_past() { axis.x(model.shown_at()) } else { end };
     let state = (x, body.client_width());
     if followed.replace(state) != state {
         let (left, seen) = (f64::from(body.scroll_left()), f64::from(body.client_width()));
@@ -258,10 +255,7 @@ fn draw(canvas: &HtmlCanvasElement, body: &HtmlElement, width: &Cell<i32>, follo
 
 /// Marks the titles that an edge of the timeline, or the title before them, would cut.
 fn hide_cut_titles(body: &HtmlElement) {
-    let (mut left, right) = (
-        body.scroll_left(),
-        body.scroll_left() + body.client_width() - FOLD_BUTTON_PX,
-    );
+    let (mut left, right) = (body.scroll_left(), body.scroll_left() + body.client_width() - FOLD_BUTTON_PX);
     let mut next = browser::find(".episode-titles button");
     while let Some(title) = next {
         let is_cut = title.offset_left() < left || title.offset_left() + title.offset_width() > right;

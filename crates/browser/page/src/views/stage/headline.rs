@@ -36,7 +36,9 @@ pub(crate) fn Headline(source: Source) -> impl IntoView {
     let part = move |part: fn(&Said) -> &str| text(move |_| part(&now.read()).to_owned());
     view! {
         <p class="headline" title=part(|it| &it.numbers) data-why=part(|it| &it.question)>
-            <b class=part(|it| if it.is_harm { "bad" } else { "" })>{part(|it| &it.state)}</b>" "<span class=part(|it| if it.is_about_network { "network" } else { "" })>{part(|it| &it.detail)}</span>
+            <b class=part(|it| if it.is_harm { "bad" } else { "" })>{part(|it| &it.state)}</b>
+            " "
+            <span class=part(|it| if it.is_about_network { "network" } else { "" })>{part(|it| &it.detail)}</span>
         </p>
     }
 }
@@ -54,10 +56,7 @@ pub(super) fn slow_start(model: &Model) -> Option<Claim> {
         return None;
     };
     let timeout_ms = signals().settings.get().election_ms.1;
-    Some(Claim::VotesTooLate {
-        round_trip_ms,
-        timeout_ms,
-    })
+    Some(Claim::VotesTooLate { round_trip_ms, timeout_ms })
 }
 
 /// Names the rule that a dare lacks, until its first move.

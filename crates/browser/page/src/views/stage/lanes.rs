@@ -42,14 +42,7 @@ pub(super) fn paint(
     };
     let (nodes, lanes) = (model.story_nodes(), model.shown_lanes());
     canvas::with_palette(|palette| {
-        let sheet = Sheet {
-            context: &context,
-            palette,
-            axis,
-            height,
-            count: nodes.len(),
-            now,
-        };
+        let sheet = Sheet { context: &context, palette, axis, height, count: nodes.len(), now };
         let _ = context.translate(-left, 0.0);
         context.set_font(FONT);
         context.set_text_align("center");
@@ -61,22 +54,13 @@ pub(super) fn paint(
         }
         sheet.messages(lanes);
         sheet.folds();
-        for told in model
-            .shown_story()
-            .episodes()
-            .iter()
-            .flat_map(|episode| &episode.sentences)
-        {
+        for told in model.shown_story().episodes().iter().flat_map(|episode| &episode.sentences) {
             if let Some(id) = told.claim.first_difference() {
                 sheet.ring(told.at, id);
             }
         }
         if !axis.stretches().is_empty() {
-            sheet.playhead(
-                model.shows_past().then(|| model.shown_at()),
-                &last,
-                now <= model.story_end(),
-            );
+            sheet.playhead(model.shows_past().then(|| model.shown_at()), &last, now <= model.story_end());
         }
         if let Some((flight, _)) = model.lit_message() {
             let point = |at: Instant, id: NodeId| (axis.x(at), sheet.y(id));
@@ -121,8 +105,7 @@ impl Sheet<'_> {
         let left = self.axis.x(from);
         self.context.set_fill_style_str(&self.palette.bad);
         self.context.set_global_alpha(0.1);
-        self.context
-            .fill_rect(left, 0.0, self.axis.x(until) - left, self.height);
+        self.context.fill_rect(left, 0.0, self.axis.x(until) - left, self.height);
         self.context.set_global_alpha(1.0);
     }
 
@@ -133,11 +116,7 @@ impl Sheet<'_> {
         };
         let y = self.y(id);
         for (from, until, look) in lanes.spans(id, self.now).filter(|(_, until, _)| *until >= first.from) {
-            let start = if from < first.from {
-                GUTTER_PX
-            } else {
-                self.axis.x(from)
-            };
+            let start = if from < first.from { GUTTER_PX } else { self.axis.x(from) };
             let (start, end) = ((start, y), (self.axis.x(until), y));
             match look {
                 Look::Runs(term) => self.stroke(self.palette.term(term), 2.0, start, end),
@@ -156,15 +135,10 @@ impl Sheet<'_> {
         let stretches = self.axis.stretches();
         let is_told = |sent: Instant| {
             let begun = stretches.partition_point(|stretch| stretch.from <= sent);
-            stretches[..begun]
-                .last()
-                .is_some_and(|stretch| stretch.episode.is_some())
+            stretches[..begun].last().is_some_and(|stretch| stretch.episode.is_some())
         };
         let is_shown = |id: NodeId| usize::from(id.0) <= self.count;
-        for flight in lanes
-            .messages()
-            .filter(|it| is_told(it.sent) && is_shown(it.to) && is_shown(it.id.from))
-        {
+        for flight in lanes.messages().filter(|it| is_told(it.sent) && is_shown(it.to) && is_shown(it.id.from)) {
             let flown = self.now.since(flight.sent).0 as f64 / flight.ends.since(flight.sent).0.max(1) as f64;
             let part = flown.min(if flight.arrives { 1.0 } else { 0.5 });
             let (x, y) = (self.axis.x(flight.sent), self.y(flight.id.from));
@@ -222,10 +196,7 @@ impl Sheet<'_> {
         context.fill_rect(left, 0.0, GUTTER_PX, self.height);
         context.set_fill_style_str(&self.palette.dim);
         context.set_text_align("center");
-        for id in nodes
-            .iter()
-            .step_by((NUMBER_PX / self.row_px()).ceil().max(1.0) as usize)
-        {
+        for id in nodes.iter().step_by((NUMBER_PX / self.row_px()).ceil().max(1.0) as usize) {
             let _ = context.fill_text(&id.0.to_string(), left + GUTTER_PX / 2.0 + 4.0, self.y(*id) + 5.0);
         }
     }

@@ -41,7 +41,9 @@ pub(super) fn LastVisit() -> impl IntoView {
         </p>
         <p class="last-visit" hidden=flag(move |model| !is_shown(model))>
             <span>{note}</span>
-            <button data-do="start-over" on:click=act(|| dialog::open(START_OVER))>"Start over"</button>
+            <button data-do="start-over" on:click=act(|| dialog::open(START_OVER))>
+                "Start over"
+            </button>
         </p>
     }
 }

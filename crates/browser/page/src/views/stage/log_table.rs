@@ -75,9 +75,7 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
     if source.is_page() {
         follow_card(table, scroll);
     }
-    let headings = list(Box::new(move || {
-        table.read().terms.iter().enumerate().map(heading).collect()
-    }));
+    let headings = list(Box::new(move || table.read().terms.iter().enumerate().map(heading).collect()));
     let indexes = list(Box::new(move || {
         let number = |&(index, width): &(LogIndex, u32)| {
             item(
@@ -89,9 +87,7 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
     }));
     let rows = list(Box::new(move || {
         let ids: Vec<NodeId> = table.read().rows.iter().map(|row| row.id).collect();
-        ids.into_iter()
-            .map(|id| item(id.0.to_string(), move || row(source, table, scroll, id)))
-            .collect()
+        ids.into_iter().map(|id| item(id.0.to_string(), move || row(source, table, scroll, id))).collect()
     }));
     let is_early =
         move |screen: &Screen| detail.get() == Detail::Plain && screen.page().is_some_and(|page| page.is_untouched());
@@ -128,20 +124,12 @@ pub(crate) fn LogTable(source: Source) -> impl IntoView {
 
 /// Returns what an outlined entry means. A crashed node has forgotten which entries are committed.
 fn outline_meaning(screen: &Screen) -> String {
-    if screen.cluster.members_only().all(Node::is_up) {
-        "not yet"
-    } else {
-        "maybe not"
-    }
-    .to_owned()
+    if screen.cluster.members_only().all(Node::is_up) { "not yet" } else { "maybe not" }.to_owned()
 }
 
 /// Returns the room for the names that a person has typed, in letters.
 fn name_width(screen: &Screen) -> String {
-    let letters = screen
-        .given_names()
-        .iter()
-        .map(|name| name.chars().count().min(NAME_LETTERS_MAX) + 1);
+    let letters = screen.given_names().iter().map(|name| name.chars().count().min(NAME_LETTERS_MAX) + 1);
     letters.max().unwrap_or(0).to_string()
 }
 
@@ -181,10 +169,8 @@ fn follow_lit_row(source: Source, scroller: NodeRef<Div>) {
     source.on_frame(Box::new(move || {
         let lit = source.peek(|screen| screen.lit_node()).zip(scroller.get_untracked());
         let place = lit.and_then(|(id, rows)| {
-            let row: web_sys::HtmlElement = rows
-                .query_selector(&format!("[data-copy='{}']", id.0))
-                .ok()??
-                .unchecked_into();
+            let row: web_sys::HtmlElement =
+                rows.query_selector(&format!("[data-copy='{}']", id.0)).ok()??.unchecked_into();
             Some((row.offset_top(), row.offset_height(), rows.client_height()))
         });
         if followed.replace(place) != place
@@ -225,12 +211,27 @@ fn row(source: Source, table: Table, scroll: Scroll, id: NodeId) -> impl IntoVie
     });
     let question: Text = Box::new(move || source.read(|screen| newest_item(screen, id)));
     view! {
-        <div class=class role="group" aria-label=format!("Copy of {id}") data-copy=id.0.to_string()
-            on:click=widgets::on(move |event| if source.is_page() { open_card(id, scroll, &event) })>
-            <b aria-hidden="true">{id.0.to_string()}<small data-own-text="">{source.text(move |screen| screen.given_name(id))}</small></b>
-            <span class="entries" role="img" aria-label=source.text(move |screen| describe_log(screen, id))>{follow(entries)}</span>
+        <div
+            class=class
+            role="group"
+            aria-label=format!("Copy of {id}")
+            data-copy=id.0.to_string()
+            on:click=widgets::on(move |event| {
+                if source.is_page() {
+                    open_card(id, scroll, &event)
+                }
+            })
+        >
+            <b aria-hidden="true">
+                {id.0.to_string()}<small data-own-text="">{source.text(move |screen| screen.given_name(id))}</small>
+            </b>
+            <span class="entries" role="img" aria-label=source.text(move |screen| describe_log(screen, id))>
+                {follow(entries)}
+            </span>
             {source.is_page().then(|| log_tools::progress(id))}
-            <span class="own-queue" data-why=question>{follow(own_items)}</span>
+            <span class="own-queue" data-why=question>
+                {follow(own_items)}
+            </span>
         </div>
     }
 }
@@ -257,19 +258,13 @@ fn entries(screen: &Screen, node: &Node, row: &log_table::Row) -> Vec<Item> {
 
 /// Returns whether the open card points at one of these entries of a node.
 fn is_meant(id: NodeId, indexes: RangeInclusive<u64>) -> Flag {
-    Box::new(move || {
-        asking::meant()
-            .read()
-            .iter()
-            .any(|(node, index)| *node == id && indexes.contains(&index.0))
-    })
+    Box::new(move || asking::meant().read().iter().any(|(node, index)| *node == id && indexes.contains(&index.0)))
 }
 
 /// Opens the card of the entry that was clicked, or else that of its node. The number of earlier entries leads to these.
 fn open_card(id: NodeId, scroll: Scroll, event: &web_sys::MouseEvent) {
-    let index = event_target::<web_sys::Element>(event)
-        .get_attribute("data-index")
-        .and_then(|index| index.parse().ok());
+    let index =
+        event_target::<web_sys::Element>(event).get_attribute("data-index").and_then(|index| index.parse().ok());
     if let Some(index) = index.filter(|_| event_target::<web_sys::Element>(event).class_list().contains("earlier")) {
         send(Command::Unfold(Part::Logs));
         return scroll.go_to(LogIndex(index));
@@ -291,10 +286,7 @@ fn own_items(screen: &Screen, node: &Node, _: &log_table::Row) -> Vec<Item> {
 /// Returns the question for the free space in a node's copy of the queue: why it has the newest item, or lacks it.
 fn newest_item(screen: &Screen, id: NodeId) -> String {
     let newest = screen.queue().and_then(|queue| Some((*queue.items.last()?, queue.qid)));
-    newest.map_or_else(
-        || why::of_node("commitIndex", Some(id)),
-        |(item, queue)| why::of_item(item, queue, Some(id)),
-    )
+    newest.map_or_else(|| why::of_node("commitIndex", Some(id)), |(item, queue)| why::of_item(item, queue, Some(id)))
 }
 
 fn describe_log(screen: &Screen, id: NodeId) -> String {
@@ -316,42 +308,22 @@ fn cell(screen: &Screen, node: &Node, cell: &Cell, is_lit: bool) -> Item {
     };
     let lost = screen.dare().and_then(|dare| dare.lost_entry);
     let marks = [
-        (
-            lost.is_some_and(|(index, term)| index == cell.index && Some(term) != cell.term),
-            "harmed",
-        ),
+        (lost.is_some_and(|(index, term)| index == cell.index && Some(term) != cell.term), "harmed"),
         (cell.is_committed, "firm"),
         (cell.is_unflushed, "unflushed"),
         (is_lit, "lit"),
-        (
-            screen
-                .marked_entry()
-                .is_some_and(|(index, nodes)| index == cell.index && nodes.contains(&node.id)),
-            "marked",
-        ),
-        (
-            node.status
-                .as_ref()
-                .is_some_and(|status| status.configuration_index == cell.index),
-            "in-force",
-        ),
+        (screen.marked_entry().is_some_and(|(index, nodes)| index == cell.index && nodes.contains(&node.id)), "marked"),
+        (node.status.as_ref().is_some_and(|status| status.configuration_index == cell.index), "in-force"),
         (true, kind),
     ];
     let class = marks.map(|(is_so, name)| if is_so { name } else { "" }).join(" ");
-    let colour = cell
-        .term
-        .map_or_else(|| "var(--faint)".to_owned(), canvas::term_variable);
+    let colour = cell.term.map_or_else(|| "var(--faint)".to_owned(), canvas::term_variable);
     let (question, sign, width) = (why::of_entry(node, cell.index), sign.to_owned(), cell.width);
     let (id, index, badge) = (node.id, cell.index.0, cell.shows_term.then(|| term.clone()));
     // The glossary says more than a tooltip.
-    let words = screen
-        .is_unfolded(Part::Logs)
-        .then(|| words::in_log(screen.cluster, node, cell.index).join(" "));
+    let words = screen.is_unfolded(Part::Logs).then(|| words::in_log(screen.cluster, node, cell.index).join(" "));
     let title = words.is_none().then(|| cell.tooltip(screen.cluster));
-    item(
-        format!("{index} {class} {sign} {colour} {width} {title:?} {words:?} {badge:?}"),
-        move || {
-            view! { <i class=class title=title data-word=words data-why=question data-term=badge data-index=index.to_string() data-meant=is_meant(id, index..=index) style:--c=colour style:--w=width.to_string()>{sign}</i> }
-        },
-    )
+    item(format!("{index} {class} {sign} {colour} {width} {title:?} {words:?} {badge:?}"), move || {
+        view! { <i class=class title=title data-word=words data-why=question data-term=badge data-index=index.to_string() data-meant=is_meant(id, index..=index) style:--c=colour style:--w=width.to_string()>{sign}</i> }
+    })
 }

@@ -56,9 +56,7 @@ impl Scroll {
             event.prevent_default();
             let px = self.rest_px.get_untracked() + if is_sideways { event.delta_x() } else { event.delta_y() };
             self.rest_px.set(px % WHEEL_PX);
-            self.go_to(LogIndex(
-                untrack(|| self.until()).0.saturating_add_signed((px / WHEEL_PX) as i64),
-            ));
+            self.go_to(LogIndex(untrack(|| self.until()).0.saturating_add_signed((px / WHEEL_PX) as i64)));
         }
     }
 }
@@ -67,10 +65,21 @@ impl Scroll {
 pub(super) fn buttons() -> AnyView {
     view! {
         <div class="log-tools">
-            <button data-do="set-up-logs" aria-haspopup="dialog" title="Type logs of your own, and ask about them"
-                on:click=act(|| question_views::call(|views| (views.open_logs)()))>"Set up…"</button>
-            <button data-do="see-snapshot" title="Watch a leader send a snapshot, in a simulated run"
-                on:click=act(|| send(Command::OpenNamedLesson(SNAPSHOT_SITUATION.to_owned())))>"Snapshot…"</button>
+            <button
+                data-do="set-up-logs"
+                aria-haspopup="dialog"
+                title="Type logs of your own, and ask about them"
+                on:click=act(|| question_views::call(|views| (views.open_logs)()))
+            >
+                "Set up…"
+            </button>
+            <button
+                data-do="see-snapshot"
+                title="Watch a leader send a snapshot, in a simulated run"
+                on:click=act(|| send(Command::OpenNamedLesson(SNAPSHOT_SITUATION.to_owned())))
+            >
+                "Snapshot…"
+            </button>
             <TermsButton />
         </div>
         <FoldButton part=Part::Logs title="Indexes, match, next, and all entries" />
@@ -81,10 +90,7 @@ pub(super) fn buttons() -> AnyView {
 /// Returns the slider that goes through the logs.
 pub(super) fn slider(scroll: Scroll) -> AnyView {
     let choose = widgets::on(move |event: Event| {
-        event_target_value(&event)
-            .parse()
-            .into_iter()
-            .for_each(|index| scroll.go_to(LogIndex(index)))
+        event_target_value(&event).parse().into_iter().for_each(|index| scroll.go_to(LogIndex(index)))
     });
     let input = NodeRef::<leptos::html::Input>::new();
     let place = Memo::new(move |_| Source::Page.read(|screen| (span(screen.cluster), scroll.until())));
@@ -98,8 +104,16 @@ pub(super) fn slider(scroll: Scroll) -> AnyView {
     });
     view! {
         <div class="log-slider">
-            <input type="range" node_ref=input aria-label="Entries of the logs" aria-valuetext=text(move |_| format!("up to entry {}", place.get().1)) on:input=choose />
-            <button disabled=flag(move |_| !scroll.has_left_end()) on:click=act(move || scroll.follow_newest())>"latest"</button>
+            <input
+                type="range"
+                node_ref=input
+                aria-label="Entries of the logs"
+                aria-valuetext=text(move |_| format!("up to entry {}", place.get().1))
+                on:input=choose
+            />
+            <button disabled=flag(move |_| !scroll.has_left_end()) on:click=act(move || scroll.follow_newest())>
+                "latest"
+            </button>
         </div>
     }
     .into_any()
@@ -113,9 +127,7 @@ pub(super) fn progress(id: NodeId) -> AnyView {
             let known = cluster
                 .leader()
                 .and_then(|leader| leader.status.as_ref()?.progress.iter().find(|known| known.id == id));
-            known
-                .map(|known| [known.match_index, known.next_index][position].to_string())
-                .unwrap_or_default()
+            known.map(|known| [known.match_index, known.next_index][position].to_string()).unwrap_or_default()
         })
     };
     view! {

@@ -41,14 +41,22 @@ pub(crate) fn NextStep() -> impl IntoView {
     });
     view! {
         <div class="guide" role="group" aria-label="Next step" tabindex="-1">
-        {question_views::slot(|views| (views.guide)())}{dare::guide(|| view! { <CutButton /> }.into_any())}
-        <div class="next-step of-tour" hidden=flag(move |model| next.read().is_none() || model.shows_lesson())>
-            // On the first screen, the sentence is the question.
-            <p hidden=flag(|model| model.is_untouched())>{said(Suggestion::question)}</p>
-            <button class="next" data-do="suggestion" aria-description=said(Suggestion::question)
-                data-next="[data-do=slow-pause]"
-                hidden=flag(move |_| next.read().is_none()) on:click=accept>{label}</button>
-        </div>
+            {question_views::slot(|views| (views.guide)())}
+            {dare::guide(|| view! { <CutButton /> }.into_any())}
+            <div class="next-step of-tour" hidden=flag(move |model| next.read().is_none() || model.shows_lesson())>
+                // On the first screen, the sentence is the question.
+                <p hidden=flag(|model| model.is_untouched())>{said(Suggestion::question)}</p>
+                <button
+                    class="next"
+                    data-do="suggestion"
+                    aria-description=said(Suggestion::question)
+                    data-next="[data-do=slow-pause]"
+                    hidden=flag(move |_| next.read().is_none())
+                    on:click=accept
+                >
+                    {label}
+                </button>
+            </div>
         </div>
     }
 }

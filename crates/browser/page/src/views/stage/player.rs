@@ -50,7 +50,11 @@ pub(crate) fn Player() -> impl IntoView {
             Tempo::Quick => "Quick pace",
             Tempo::Full => "Full speed",
         };
-        view! { <option value=value prop:selected=flag(move |_| signals().tempo.get() == tempo)>{name}</option> }
+        view! {
+            <option value=value prop:selected=flag(move |_| signals().tempo.get() == tempo)>
+                {name}
+            </option>
+        }
     });
     let choose = widgets::on(|event: web_sys::Event| {
         let value = event_target_value(&event);
@@ -59,22 +63,64 @@ pub(crate) fn Player() -> impl IntoView {
         }
     });
     view! {
-        <div class="pace" data-past=flag(|model| offers_present(model) || replays_live_run(model)) role="group" aria-label="Slow motion">
-            <button class="turn" data-do="previous-sentence" aria-label="Previous sentence" title="Previous sentence" hidden=flag(is_early)
-                aria-disabled=inactive(|model| model.previous_sentence().is_none()) on:click=back>"‹"</button>
-            <button data-do="slow-pause" class=text(move |model| if is_paused(model) { "next" } else { "" }.to_owned()) on:click=pause>
+        <div
+            class="pace"
+            data-past=flag(|model| offers_present(model) || replays_live_run(model))
+            role="group"
+            aria-label="Slow motion"
+        >
+            <button
+                class="turn"
+                data-do="previous-sentence"
+                aria-label="Previous sentence"
+                title="Previous sentence"
+                hidden=flag(is_early)
+                aria-disabled=inactive(|model| model.previous_sentence().is_none())
+                on:click=back
+            >
+                "‹"
+            </button>
+            <button
+                data-do="slow-pause"
+                class=text(move |model| if is_paused(model) { "next" } else { "" }.to_owned())
+                on:click=pause
+            >
                 {text(move |model| pause_name(model).to_owned())}
             </button>
-            <button class="turn" data-do="next-sentence" aria-label="Next sentence" title="Next sentence" hidden=flag(is_early)
-                aria-disabled=inactive(|model| model.slowed().is_none() && (!model.shows_past() || model.shows_other_end())) on:click=act(|| send(PlayerCommand::Next))>"›"</button>
-            <select data-do="pace" aria-label="Pace" hidden=stored_settings::address_has("speed") on:change=choose>{choices.collect_view()}</select>
+            <button
+                class="turn"
+                data-do="next-sentence"
+                aria-label="Next sentence"
+                title="Next sentence"
+                hidden=flag(is_early)
+                aria-disabled=inactive(|model| {
+                    model.slowed().is_none() && (!model.shows_past() || model.shows_other_end())
+                })
+                on:click=act(|| send(PlayerCommand::Next))
+            >
+                "›"
+            </button>
+            <select data-do="pace" aria-label="Pace" hidden=stored_settings::address_has("speed") on:change=choose>
+                {choices.collect_view()}
+            </select>
             <WhyButton />
-            <button data-do="slow-skip" data-next=PAUSE hidden=flag(|model| model.slowed().is_none()) on:click=act(|| send(PlayerCommand::Skip))>
+            <button
+                data-do="slow-skip"
+                data-next=PAUSE
+                hidden=flag(|model| model.slowed().is_none())
+                on:click=act(|| send(PlayerCommand::Skip))
+            >
                 {text(|model| if replays_live_run(model) { "Back to live" } else { "Skip" }.to_owned())}
             </button>
             <span class="pace-state">{text(state)}</span>
-            <button data-do="back-to-now" data-next=PAUSE hidden=flag(|model| !offers_present(model))
-                on:click=act(|| send(PlayerCommand::ShowPresent))>"Back to live"</button>
+            <button
+                data-do="back-to-now"
+                data-next=PAUSE
+                hidden=flag(|model| !offers_present(model))
+                on:click=act(|| send(PlayerCommand::ShowPresent))
+            >
+                "Back to live"
+            </button>
         </div>
     }
 }
@@ -89,11 +135,7 @@ fn replays_live_run(model: &Model) -> bool {
 
 /// Reports whether the player has a button that shows the present. A lesson has its own way back from another run.
 fn offers_present(model: &Model) -> bool {
-    if is_branch(model) {
-        !model.shows_lesson()
-    } else {
-        model.shows_past() && model.slowed().is_none()
-    }
+    if is_branch(model) { !model.shows_lesson() } else { model.shows_past() && model.slowed().is_none() }
 }
 
 /// Says how time runs, unless it runs as usual.

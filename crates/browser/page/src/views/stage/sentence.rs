@@ -55,14 +55,15 @@ pub(crate) fn StageSentence() -> impl IntoView {
         signals().version.track();
         said(&model)
     });
-    view! { <div class="sentence" data-prompt=flag(|model| prompt(model).is_some())>{move || marked(now.get())}</div> }
+    view! {
+        <div class="sentence" data-prompt=flag(|model| prompt(model).is_some())>
+            {move || marked(now.get())}
+        </div>
+    }
 }
 
 fn said(model: &Model) -> Said {
-    let plain = |text: String| Said {
-        text,
-        ..Said::default()
-    };
+    let plain = |text: String| Said { text, ..Said::default() };
     if let Some(why) = slow_start(model) {
         return plain(why.to_string());
     }
@@ -108,12 +109,7 @@ fn said(model: &Model) -> Said {
             question: Some(why::of_sentence(sentence)),
             is_harm: false,
         },
-        None => plain(
-            story
-                .episode(place.episode)
-                .map(|it| it.heading.clone())
-                .unwrap_or_default(),
-        ),
+        None => plain(story.episode(place.episode).map(|it| it.heading.clone()).unwrap_or_default()),
     }
 }
 
@@ -131,11 +127,7 @@ fn at_stop_of_dare(model: &Model) -> Option<Said> {
             Vec::from_iter(parts.chain([dare.prompt?])).join(" ")
         }
     };
-    Some(Said {
-        text,
-        is_harm,
-        ..Said::default()
-    })
+    Some(Said { text, is_harm, ..Said::default() })
 }
 
 /// Returns what stands in place of a sentence while a lesson speaks: a hint for its question, or the title of its step.
@@ -144,9 +136,7 @@ fn prompt(model: &Model) -> Option<String> {
     if is_first_screen(model) {
         return Some(view.as_ref()?.title.clone());
     }
-    let view = view
-        .as_ref()
-        .filter(|_| model.shows_other_end() && model.shows_run_of(|_| true))?;
+    let view = view.as_ref().filter(|_| model.shows_other_end() && model.shows_run_of(|_| true))?;
     match view.open_question() {
         Some(question) if question.between.is_some() => {
             Some("Move along the timeline, and watch the nodes and their logs.".to_owned())
@@ -159,23 +149,11 @@ fn prompt(model: &Model) -> Option<String> {
 
 /// Shows a sentence outside of the stage, with the name of its node lit.
 pub(crate) fn lit_sentence((text, lit): (String, Option<NodeId>)) -> AnyView {
-    marked(Said {
-        text,
-        lit,
-        ..Said::default()
-    })
+    marked(Said { text, lit, ..Said::default() })
 }
 
 /// Shows a sentence with the name of its node lit, and its new words dotted.
-fn marked(
-    Said {
-        text,
-        lit,
-        place,
-        question,
-        is_harm,
-    }: Said,
-) -> AnyView {
+fn marked(Said { text, lit, place, question, is_harm }: Said) -> AnyView {
     let text = translated(&text);
     let name = lit.map(|id| translated(&id.to_string())).unwrap_or_default();
     // "Node 1" is also the beginning of "Node 12".
@@ -189,7 +167,18 @@ fn marked(
         _ => translated("You broke it."),
     });
     view! {
-        <p data-own-text="" data-why=question>{verdict.map(|verdict| view! { <b class="bad">{verdict}</b>" " })}{words(&text[..start])}<mark hidden=is_unnamed>{text[start..end].to_owned()}</mark>{words(&text[end..])}</p>
+        <p data-own-text="" data-why=question>
+            {verdict
+                .map(|verdict| {
+                    view! {
+                        <b class="bad">{verdict}</b>
+                        " "
+                    }
+                })}
+            {words(&text[..start])}
+            <mark hidden=is_unnamed>{text[start..end].to_owned()}</mark>
+            {words(&text[end..])}
+        </p>
     }
     .into_any()
 }

@@ -41,16 +41,15 @@ pub(crate) fn StoryPanel() -> impl IntoView {
         let all = story.episodes();
         let first_own = model.other_story().map_or(u32::MAX, |other| other.first_own);
         let live_count = all.partition_point(|episode| episode.number < first_own);
-        story::last_episodes(&all[..live_count], EPISODES_SHOWN)
-            .chain(&all[live_count..])
-            .map(episode)
-            .collect()
+        story::last_episodes(&all[..live_count], EPISODES_SHOWN).chain(&all[live_count..]).map(episode).collect()
     }));
     view! {
         <section class="story" aria-label="Story" tabindex="-1">
             <LastVisit />
             <h3>"What happens"</h3>
-            <div class="story-log" role="log" aria-label="What happens" node_ref=log>{episodes}</div>
+            <div class="story-log" role="log" aria-label="What happens" node_ref=log>
+                {episodes}
+            </div>
         </section>
     }
 }
@@ -97,20 +96,15 @@ fn episode(episode: &Episode) -> Item {
             let all = episode.into_iter().flat_map(|episode| &episode.sentences);
             let cost = |told: usize| episode?.cost(told - 1);
             let place = |told| Place { episode: number, told };
-            (1..)
-                .zip(all)
-                .map(|(told, it)| sentence(place(told), it, cost(told)))
-                .collect()
+            (1..).zip(all).map(|(told, it)| sentence(place(told), it, cost(told))).collect()
         }));
-        let class = text(move |model| {
-            if is_current(model, number) {
-                "episode current"
-            } else {
-                "episode"
-            }
-            .to_owned()
-        });
-        view! { <div class=class><h4>{heading}</h4><ol>{sentences}</ol></div> }
+        let class = text(move |model| if is_current(model, number) { "episode current" } else { "episode" }.to_owned());
+        view! {
+            <div class=class>
+                <h4>{heading}</h4>
+                <ol>{sentences}</ol>
+            </div>
+        }
     })
 }
 
@@ -149,19 +143,29 @@ fn sentence(place: Place, told: &Sentence, cost: Option<Cost>) -> Item {
             is_asked.set(true);
             send(PlayerCommand::GoTo(place, at));
         });
-        let title = if cost.is_some() {
-            "Show this instant, and its cost"
-        } else {
-            "Show this instant"
-        };
+        let title = if cost.is_some() { "Show this instant, and its cost" } else { "Show this instant" };
         view! {
             <li class=class hidden=is_unread>
-                <button title=title data-at=at.0.to_string() data-why=question on:click=show
-                    tabindex=text(move |model| if is_current(model, place.episode) { "0" } else { "-1" }.to_owned())>
+                <button
+                    title=title
+                    data-at=at.0.to_string()
+                    data-why=question
+                    on:click=show
+                    tabindex=text(move |model| if is_current(model, place.episode) { "0" } else { "-1" }.to_owned())
+                >
                     <span data-differs=differs>{words}</span>
                 </button>
-                <div class="sent" hidden=is_unnamed>{move || current(message).map(asking::message_button)}</div>
-                {cost.map(|cost| view! { <small hidden=flag(move |model| !is_asked.get() && !is_last(model))>{cost.to_string()}</small> })}
+                <div class="sent" hidden=is_unnamed>
+                    {move || current(message).map(asking::message_button)}
+                </div>
+                {cost
+                    .map(|cost| {
+                        view! {
+                            <small hidden=flag(move |model| {
+                                !is_asked.get() && !is_last(model)
+                            })>{cost.to_string()}</small>
+                        }
+                    })}
             </li>
         }
     })

@@ -38,19 +38,22 @@ pub(crate) fn CutButton() -> impl IntoView {
     };
     let is_useless = flag(|model| !model.can_take_sides() || model.shown().configuration().voters().count() < 2);
     view! {
-        <button class="cut-button" data-do=either("cut", "repair") hidden=is_useless on:click=press
-            title=either("Cut the leader and a minority off from the other nodes", "Repair all links")>{either("Cut", "Repair")}</button>
+        <button
+            class="cut-button"
+            data-do=either("cut", "repair")
+            hidden=is_useless
+            on:click=press
+            title=either("Cut the leader and a minority off from the other nodes", "Repair all links")
+        >
+            {either("Cut", "Repair")}
+        </button>
     }
 }
 
 /// That button in the corner of the ring. A dare has it among its moves.
 #[component]
 pub(crate) fn CornerCut() -> impl IntoView {
-    let is_dare = Memo::new(|_| {
-        learning()
-            .lesson
-            .with(|view| view.as_ref().is_some_and(|view| view.dare().is_some()))
-    });
+    let is_dare = Memo::new(|_| learning().lesson.with(|view| view.as_ref().is_some_and(|view| view.dare().is_some())));
     move || (!is_dare.get()).then(|| view! { <CutButton /> }.into_any())
 }
 
@@ -71,15 +74,12 @@ pub(crate) fn Walls(source: Source) -> impl IntoView {
     }));
     let layer = NodeRef::<Div>::new();
     let arrange = move || clear_labels(&layer.try_get_untracked()??.into());
-    free_room::keep_arranged(
-        source,
-        Signal::derive(move || !shown.read().is_empty()),
-        Rc::new(arrange),
-    );
+    free_room::keep_arranged(source, Signal::derive(move || !shown.read().is_empty()), Rc::new(arrange));
     view! {
         <div class="walls" node_ref=layer hidden=flag(move |_| shown.read().is_empty())>
             <svg viewBox=format!("-0.1 -0.1 1.2 {}", ASPECT + 0.2) aria-hidden="true">
-                <path class="ground" d=outlines(true) /><path class="wall" d=outlines(false) />
+                <path class="ground" d=outlines(true) />
+                <path class="wall" d=outlines(false) />
             </svg>
             {labels}
         </div>
@@ -130,21 +130,20 @@ fn label(side: &SideClaim, sides: &[SideClaim]) -> Item {
     } else {
         ("side-size few", "too few")
     };
-    let class = if side.border == Border::Marks {
-        format!("{class} scattered")
-    } else {
-        class.to_owned()
-    };
+    let class = if side.border == Border::Marks { format!("{class} scattered") } else { class.to_owned() };
     let verdict = match side.border {
         // No wall shows which nodes are meant.
-        Border::Marks => format!(
-            "({})",
-            Vec::from_iter(side.nodes.iter().map(|id| id.0.to_string())).join(" + ")
-        ),
+        Border::Marks => format!("({})", Vec::from_iter(side.nodes.iter().map(|id| id.0.to_string())).join(" + ")),
         _ if own.length == 1 => String::new(),
         _ => verdict.to_owned(),
     };
     item(format!("{left} {top} {size} {class} {verdict}"), move || {
-        view! { <p class=class style:left=left style:top=top><b>{size}</b>" "<span>{verdict}</span></p> }
+        view! {
+            <p class=class style:left=left style:top=top>
+                <b>{size}</b>
+                " "
+                <span>{verdict}</span>
+            </p>
+        }
     })
 }

@@ -71,11 +71,7 @@ pub(crate) fn You(source: Source) -> impl IntoView {
     let button = NodeRef::<leptos::html::Button>::new();
     let now = Memo::new(move |_| {
         source.watch(|screen| {
-            dragged
-                .get()
-                .or(place.get())
-                .filter(|_| screen.shows_you())
-                .map(|place| look(screen, place))
+            dragged.get().or(place.get()).filter(|_| screen.shows_you()).map(|place| look(screen, place))
         })
     });
     let arrange = move || {
@@ -97,27 +93,17 @@ pub(crate) fn You(source: Source) -> impl IntoView {
     let part = move |part: fn(&Look) -> String| text(move |_| now.read().as_ref().map(part).unwrap_or_default());
     let message = list(Box::new(move || {
         let now = now.read();
-        let said = now
-            .iter()
-            .filter_map(|look| Some((look.talk.message.clone()?, look.talk.sent.0)));
+        let said = now.iter().filter_map(|look| Some((look.talk.message.clone()?, look.talk.sent.0)));
         said.map(|((words, is_request), sent)| {
             let class = if is_request { "you-says request" } else { "you-says" };
-            item(
-                format!("{sent} {words}"),
-                move || view! { <span class=class>{words}</span> },
-            )
+            item(format!("{sent} {words}"), move || view! { <span class=class>{words}</span> })
         })
         .collect()
     }));
     let tickets = list(Box::new(move || {
         now.read()
             .as_ref()
-            .map(|look| {
-                ticket_views(&look.tickets)
-                    .into_iter()
-                    .chain(look.receipt.map(receipt_view))
-                    .collect()
-            })
+            .map(|look| ticket_views(&look.tickets).into_iter().chain(look.receipt.map(receipt_view)).collect())
             .unwrap_or_default()
     }));
     let click = act(|| {
@@ -166,10 +152,7 @@ pub(crate) fn You(source: Source) -> impl IntoView {
 /// Returns the tickets. If they are too many, a number stands for those in the middle, so the last click always shows.
 fn ticket_views(tickets: &[(Ticket, bool)]) -> Vec<Item> {
     let view = |key: u32, class: &'static str, words: String| {
-        item(
-            format!("{key} {class} {words}"),
-            move || view! { <li class=class>{words}</li> },
-        )
+        item(format!("{key} {class} {words}"), move || view! { <li class=class>{words}</li> })
     };
     let mut all = Vec::from_iter(tickets.iter().map(|(ticket, is_here)| {
         let class = match (is_here, ticket.is_in_line) {
@@ -190,7 +173,12 @@ fn ticket_views(tickets: &[(Ticket, bool)]) -> Vec<Item> {
 fn receipt_view((number, is_broken): (i64, bool)) -> Item {
     let class = if is_broken { "receipt broken" } else { "receipt" };
     item(format!("{number} {class}"), move || {
-        view! { <li class=class><span>"push "</span>{format!("{number}: ok")}</li> }
+        view! {
+            <li class=class>
+                <span>"push "</span>
+                {format!("{number}: ok")}
+            </li>
+        }
     })
 }
 
@@ -229,22 +217,11 @@ fn look(screen: &Screen, place: Point) -> Look {
 
 /// Returns the place of *You*, if the ring is shown: beside their node, on its side of each wall, and clear of nodes and labels.
 fn free_place(screen: &Screen, you: &web_sys::HtmlElement) -> Option<Point> {
-    let ring = you
-        .closest(".ring-stage")
-        .ok()?
-        .filter(|ring| ring.client_width() > 0)?;
-    let (stage_px, space_px) = (
-        f64::from(ring.client_width()),
-        f64::from(ring.parent_element()?.client_width()),
-    );
+    let ring = you.closest(".ring-stage").ok()?.filter(|ring| ring.client_width() > 0)?;
+    let (stage_px, space_px) = (f64::from(ring.client_width()), f64::from(ring.parent_element()?.client_width()));
     let (cluster, beside) = (screen.cluster, screen.cluster.node_at_place(screen.viewpoint().place));
     let count = cluster.nodes().count();
-    let wanted = place_beside(
-        beside,
-        &cluster.side_of(beside),
-        count,
-        (space_px / 2.0 - MARGIN_PX) / stage_px,
-    );
+    let wanted = place_beside(beside, &cluster.side_of(beside), count, (space_px / 2.0 - MARGIN_PX) / stage_px);
     // The button has no size while it is hidden.
     let half = |px: i32| f64::from(px.max(BUTTON_PX_MIN)) / 2.0;
     let half = (half(you.offset_width()), half(you.offset_height()));
@@ -280,23 +257,10 @@ fn place_beside(id: NodeId, side: &[NodeId], count: usize, room: f64) -> Point {
     };
     let turn = if Math::sin(2.0 * angle) < -0.01 { 1.0 } else { -1.0 };
     let is_upright = Math::cos(angle).abs() < 0.01;
-    let turn = if is_upright && !is_open(turn) && room >= WIDTH.1 {
-        -turn
-    } else {
-        turn
-    };
-    let (width, height) = (
-        room.clamp(WIDTH.0, WIDTH.1),
-        if count > LARGE_MAX { HEIGHT + 0.02 } else { HEIGHT },
-    );
+    let turn = if is_upright && !is_open(turn) && room >= WIDTH.1 { -turn } else { turn };
+    let (width, height) = (room.clamp(WIDTH.0, WIDTH.1), if count > LARGE_MAX { HEIGHT + 0.02 } else { HEIGHT });
     if is_open(turn) {
-        let angle = angle
-            + turn
-                * if is_upright && count < LARGE_MAX {
-                    ASIDE.1
-                } else {
-                    ASIDE.0
-                };
+        let angle = angle + turn * if is_upright && count < LARGE_MAX { ASIDE.1 } else { ASIDE.0 };
         return (around(angle, width, count).0, around(angle, height, count).1);
     }
     // The wall leaves the ring halfway to the next node.
@@ -308,10 +272,7 @@ fn place_beside(id: NodeId, side: &[NodeId], count: usize, room: f64) -> Point {
 fn press(event: PointerEvent) {
     HAS_DRAGGED.set(false);
     if event.button() == 0 && model().can_take_sides() && !model().shown().sides().is_empty() {
-        PRESS.set(Some((
-            (f64::from(event.client_x()), f64::from(event.client_y())),
-            false,
-        )));
+        PRESS.set(Some(((f64::from(event.client_x()), f64::from(event.client_y())), false)));
         let _ = browser::find(".you").map(|you| you.set_pointer_capture(event.pointer_id()));
     }
 }
@@ -323,10 +284,7 @@ fn drag(event: &PointerEvent, dragged: RwSignal<Option<Point>>) {
         && let Some(stage) = browser::find(".ring-stage").map(|stage| stage.get_bounding_client_rect())
     {
         PRESS.set(Some((from, true)));
-        dragged.set(Some((
-            (x - stage.left()) / stage.width(),
-            (y - stage.top()) / stage.width(),
-        )));
+        dragged.set(Some(((x - stage.left()) / stage.width(), (y - stage.top()) / stage.width())));
     }
 }
 

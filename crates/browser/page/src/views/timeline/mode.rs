@@ -38,12 +38,28 @@ pub(crate) fn ModePill() -> impl IntoView {
     frames::on_frame(name_document);
     view! {
         <div class=text(|model| format!("mode {}", mode(model).0)) role="group" aria-label="Time that is shown">
-            <span data-own-text=flag(|model| matches!(mode(model), ("branch", name) if is_own_name(&name)))
-                data-word=text(|model| words::mode(model.shown()).to_owned()) title=text(|model| mode(model).1)>{text(|model| mode(model).1)}</span>
-            <button data-do=text(|model| if model.shows_past() { "now" } else { "rewind" }.to_owned())
-                title=text(|model| if model.shows_past() { "Show the present (End)" } else { "Show the latest event; the cluster keeps running" }.to_owned())
-                on:click=leave>
-                <span aria-hidden="true">{text(|model| if model.shows_past() { "⇥ " } else { "⇤ " }.to_owned())}</span>
+            <span
+                data-own-text=flag(|model| matches!(mode(model), ("branch", name) if is_own_name(&name)))
+                data-word=text(|model| words::mode(model.shown()).to_owned())
+                title=text(|model| mode(model).1)
+            >
+                {text(|model| mode(model).1)}
+            </span>
+            <button
+                data-do=text(|model| if model.shows_past() { "now" } else { "rewind" }.to_owned())
+                title=text(|model| {
+                    if model.shows_past() {
+                        "Show the present (End)"
+                    } else {
+                        "Show the latest event; the cluster keeps running"
+                    }
+                        .to_owned()
+                })
+                on:click=leave
+            >
+                <span aria-hidden="true">
+                    {text(|model| if model.shows_past() { "⇥ " } else { "⇤ " }.to_owned())}
+                </span>
                 {text(|model| if model.shows_past() { "Back to live" } else { "Rewind" }.to_owned())}
             </button>
         </div>
@@ -58,13 +74,7 @@ fn name_document() {
         .moment
         .as_ref()
         .filter(|moment| moment.run != LIVE)
-        .map(|moment| {
-            if is_own_name(&moment.name) {
-                moment.name.clone()
-            } else {
-                translated(&moment.name)
-            }
-        });
+        .map(|moment| if is_own_name(&moment.name) { moment.name.clone() } else { translated(&moment.name) });
     let cluster = (model.home().slot > 0).then(|| translated(&format!("cluster {}", model.home().slot + 1)));
     let beside = model.home().beside.as_ref().map(|(name, _)| name.clone());
     let parts = run.into_iter().chain(beside.or(cluster)).chain(["FTQueue".to_owned()]);

@@ -53,11 +53,16 @@ fn Row() -> impl IntoView {
         </div>
         <Clusters />
         <Branch />
-        <span class="kept" role="note"
-            title="How much of this run is stored, and how much memory this takes. When the memory is full, the oldest part is dropped. Unless the disks are in memory, branches, notes and opened runs are also saved, up to 16 MB, so a reload keeps them.">
+        <span
+            class="kept"
+            role="note"
+            title="How much of this run is stored, and how much memory this takes. When the memory is full, the oldest part is dropped. Unless the disks are in memory, branches, notes and opened runs are also saved, up to 16 MB, so a reload keeps them."
+        >
             {panel_text(|panel| panel.retained.to_string())}
         </span>
-        <button class="legend-button" data-do="legend" on:click=act(|| dialog::open(dialog::LEGEND))>"Legend"</button>
+        <button class="legend-button" data-do="legend" on:click=act(|| dialog::open(dialog::LEGEND))>
+            "Legend"
+        </button>
     }
 }
 
@@ -65,10 +70,7 @@ fn Row() -> impl IntoView {
 fn reveal_shown_run() {
     if let Some((list, tab)) = browser::find(".runs").zip(browser::find(".runs > [aria-pressed=true]")) {
         let (room, tab) = (list.get_bounding_client_rect(), tab.get_bounding_client_rect());
-        let by = (tab.right() - room.right())
-            .max(0.0)
-            .ceil()
-            .min(tab.left() - room.left());
+        let by = (tab.right() - room.right()).max(0.0).ceil().min(tab.left() - room.left());
         list.set_scroll_left(list.scroll_left() + by as i32);
     }
 }
@@ -80,34 +82,37 @@ fn run(run: RunSummary) -> widgets::Item {
         (Some((_, at)), _) if !run.acts.is_empty() => {
             format!("branched at {:.3} s: {}", seconds(at), run.acts.join("; "))
         }
-        (_, Some((first, end))) => format!(
-            "{:.3} s to {:.3} s, {:.1} MB",
-            seconds(first),
-            seconds(end),
-            run.bytes as f64 / 1e6
-        ),
+        (_, Some((first, end))) => {
+            format!("{:.3} s to {:.3} s, {:.1} MB", seconds(first), seconds(end), run.bytes as f64 / 1e6)
+        }
         _ => "The real cluster".to_owned(),
     };
     let branched_from = run.branched_from.map(|(_, at)| format!("from {:.1} s", seconds(at)));
     let name = panel::label(&run);
     let is_own = panel::is_own_name(&run.name);
     let is_shown = move |panel: &Panel| panel.shown().is_some_and(|shown| shown.id == id);
-    item(
-        format!("{} {name} {title} {is_edited} {is_ablated} {is_altered}", id.0),
-        move || {
-            view! {
-                <button data-do=format!("show {}", id.0) title=title aria-pressed=panel_text(move |panel| pressed(is_shown(panel)))
-                    on:click=request(move || Request::Show(id))>
-                    <span data-own-text=is_own>{name}</span>
-                    {(id == LIVE).then(|| view! { <small hidden=flag(|model| !model.shows_past() || shows_other_run(model))>"its past"</small> })}
-                    {branched_from.map(|text| view! { <small>{text}</small> })}
-                    {is_edited.then(|| view! { <small class="ablated">"edited"</small> })}
-                    {is_ablated.then(|| view! { <small class="ablated">"rule off"</small> })}
-                    {is_altered.then(|| view! { <small class="ablated">"altered"</small> })}
-                </button>
-            }
-        },
-    )
+    item(format!("{} {name} {title} {is_edited} {is_ablated} {is_altered}", id.0), move || {
+        view! {
+            <button
+                data-do=format!("show {}", id.0)
+                title=title
+                aria-pressed=panel_text(move |panel| pressed(is_shown(panel)))
+                on:click=request(move || Request::Show(id))
+            >
+                <span data-own-text=is_own>{name}</span>
+                {(id == LIVE)
+                    .then(|| {
+                        view! {
+                            <small hidden=flag(|model| !model.shows_past() || shows_other_run(model))>"its past"</small>
+                        }
+                    })}
+                {branched_from.map(|text| view! { <small>{text}</small> })}
+                {is_edited.then(|| view! { <small class="ablated">"edited"</small> })}
+                {is_ablated.then(|| view! { <small class="ablated">"rule off"</small> })}
+                {is_altered.then(|| view! { <small class="ablated">"altered"</small> })}
+            </button>
+        }
+    })
 }
 
 /// Reports whether another run than the live one is shown.
@@ -121,10 +126,7 @@ fn Branch() -> impl IntoView {
     let is_live = || flag(|model| !shows_other_run(model));
     // The run that the shown run branched from.
     let parent = |panel: &Panel| {
-        panel
-            .shown()
-            .filter(|run| run.id != LIVE)
-            .map(|run| run.branched_from.map_or(LIVE, |(parent, _)| parent))
+        panel.shown().filter(|run| run.id != LIVE).map(|run| run.branched_from.map_or(LIVE, |(parent, _)| parent))
     };
     let does =
         |what: &'static str, run: Option<page_protocol::RunId>| run.map_or_default(|run| format!("{what} {}", run.0));
@@ -149,12 +151,30 @@ fn Branch() -> impl IntoView {
     });
     view! {
         <div class="group" role="group" aria-label="The branch that is shown">
-            <button data-do="extend" disabled=is_live() data-word="extend" on:click=request(|| Request::Extend)>"Extend 2 s"</button>
-            <button data-do=panel_text(move |panel| does("compare", parent(panel))) disabled=is_live()
+            <button data-do="extend" disabled=is_live() data-word="extend" on:click=request(|| Request::Extend)>
+                "Extend 2 s"
+            </button>
+            <button
+                data-do=panel_text(move |panel| does("compare", parent(panel)))
+                disabled=is_live()
                 aria-pressed=panel_text(move |panel| pressed(parent(panel).is_some() && is_compared(panel)))
-                title="Show how it differs from the run that it branched from" on:click=compare>"Compare"</button>
-            <button data-do=panel_text(move |panel| does("delete", panel.shown().map(|run| run.id).filter(|run| *run != LIVE))) disabled=is_live()
-                data-next="[data-do=undelete]" title="Delete this run and its branches. You can undo this." on:click=delete>"Delete"</button>
+                title="Show how it differs from the run that it branched from"
+                on:click=compare
+            >
+                "Compare"
+            </button>
+            <button
+                data-do=panel_text(move |panel| does(
+                    "delete",
+                    panel.shown().map(|run| run.id).filter(|run| *run != LIVE),
+                ))
+                disabled=is_live()
+                data-next="[data-do=undelete]"
+                title="Delete this run and its branches. You can undo this."
+                on:click=delete
+            >
+                "Delete"
+            </button>
         </div>
     }
 }
@@ -167,8 +187,14 @@ fn Clusters() -> impl IntoView {
         let named = name.map_or("cluster".to_owned(), |name| format!("cluster {name}"));
         item(format!("{named} {label}"), move || {
             view! {
-                <button data-do=named title=title aria-pressed=panel_text(move |panel| pressed(panel.clusters.open == open))
-                    on:click=request(move || Request::OpenCluster(does.clone()))>{label}</button>
+                <button
+                    data-do=named
+                    title=title
+                    aria-pressed=panel_text(move |panel| pressed(panel.clusters.open == open))
+                    on:click=request(move || Request::OpenCluster(does.clone()))
+                >
+                    {label}
+                </button>
             }
         })
     };
@@ -183,10 +209,22 @@ fn Clusters() -> impl IntoView {
                     items.push(choice(Some(cluster.name.clone()), label, "Open this cluster"));
                     if !is_open {
                         let name = format!("drop-cluster {}", cluster.name);
-                        items.push(item(name.clone(), move || view! {
-                            <RequestButton name label="×" title=format!("Delete {}", cluster.title)
-                                does=Request::Ask(ConfirmableAction::DeleteCluster(cluster.name)) />
-                        }));
+                        items
+                            .push(
+                                item(
+                                    name.clone(),
+                                    move || {
+                                        view! {
+                                            <RequestButton
+                                                name
+                                                label="×"
+                                                title=format!("Delete {}", cluster.title)
+                                                does=Request::Ask(ConfirmableAction::DeleteCluster(cluster.name))
+                                            />
+                                        }
+                                    },
+                                ),
+                            );
                     }
                 }
                 items

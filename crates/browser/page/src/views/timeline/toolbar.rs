@@ -56,25 +56,38 @@ pub(crate) fn Toolbar() -> impl IntoView {
         <Transport />
         <Goals />
         <div class="group">
-            <button data-do="key s" aria-label="Zoom out" title="Zoom out (S)" on:click=request(|| key("s"))>"−"</button>
-            <button data-do="key w" aria-label="Zoom in" title="Zoom in (W)" on:click=request(|| key("w"))>"+"</button>
-            <button data-do="key f" title="Show the whole run (F)" on:click=request(|| key("f"))>"Fit"</button>
-            <button data-do="follow" title="Keep the present in view" aria-pressed=panel_text(|panel| pressed(panel.timeline.follows))
-                on:click=request(follow)>"Follow"</button>
+            <button data-do="key s" aria-label="Zoom out" title="Zoom out (S)" on:click=request(|| key("s"))>
+                "−"
+            </button>
+            <button data-do="key w" aria-label="Zoom in" title="Zoom in (W)" on:click=request(|| key("w"))>
+                "+"
+            </button>
+            <button data-do="key f" title="Show the whole run (F)" on:click=request(|| key("f"))>
+                "Fit"
+            </button>
+            <button
+                data-do="follow"
+                title="Keep the present in view"
+                aria-pressed=panel_text(|panel| pressed(panel.timeline.follows))
+                on:click=request(follow)
+            >
+                "Follow"
+            </button>
         </div>
         <Axis />
-        <details class="filters"><summary>"Filter"</summary><div class="files-menu"><Filters /></div></details>
+        <details class="filters">
+            <summary>"Filter"</summary>
+            <div class="files-menu">
+                <Filters />
+            </div>
+        </details>
         {field::search(search, Box::new(|text| send(Request::View(ViewRequest::Search(text)))))}
     }
 }
 
 /// Starts or stops to follow the present.
 fn follow() -> Request {
-    if model().panel().timeline.follows {
-        Request::View(ViewRequest::Stay)
-    } else {
-        key("End")
-    }
+    if model().panel().timeline.follows { Request::View(ViewRequest::Stay) } else { key("End") }
 }
 
 /// Buttons for the previous and the next event of a kind.
@@ -91,11 +104,29 @@ fn Goals() -> impl IntoView {
     let choose = widgets::on(move |event: Event| goal.set(event_target_value(&event).parse().unwrap_or(0)));
     view! {
         <div class="group" role="group" aria-label="Go to">
-            <button data-do="go before" aria-label="The one before" title="The previous one (Shift and the key of its kind)" on:click=go(false)>"‹"</button>
+            <button
+                data-do="go before"
+                aria-label="The one before"
+                title="The previous one (Shift and the key of its kind)"
+                on:click=go(false)
+            >
+                "‹"
+            </button>
             <select data-say="goal" aria-label="What to go to" on:change=choose>
-                {GOALS.iter().enumerate().map(|(position, (name, _))| view! { <option value=position>{*name}</option> }).collect_view()}
+                {GOALS
+                    .iter()
+                    .enumerate()
+                    .map(|(position, (name, _))| view! { <option value=position>{*name}</option> })
+                    .collect_view()}
             </select>
-            <button data-do="go after" aria-label="The next" title="The next (E election, C commit, M message, X crash, V violation)" on:click=go(true)>"›"</button>
+            <button
+                data-do="go after"
+                aria-label="The next"
+                title="The next (E election, C commit, M message, X crash, V violation)"
+                on:click=go(true)
+            >
+                "›"
+            </button>
         </div>
     }
 }
@@ -113,7 +144,13 @@ fn Axis() -> impl IntoView {
         shown.map_or("", |(name, ..)| name).to_owned()
     };
     view! {
-        <select data-say="axis" aria-label="Time axis" title="How the time axis is drawn" prop:value=panel_text(axis) on:change=lay_out>
+        <select
+            data-say="axis"
+            aria-label="Time axis"
+            title="How the time axis is drawn"
+            prop:value=panel_text(axis)
+            on:change=lay_out
+        >
             {AXES.iter().map(|(name, label, _)| view! { <option value=*name>{*label}</option> }).collect_view()}
         </select>
     }
@@ -125,34 +162,49 @@ fn Filters() -> impl IntoView {
         let client = event_target_value(&event).parse().ok();
         send(Request::View(ViewRequest::Client(client)));
     };
-    let shown_client = |panel: &Panel| {
-        panel
-            .timeline
-            .client
-            .map(|client| client.to_string())
-            .unwrap_or_default()
-    };
+    let shown_client = |panel: &Panel| panel.timeline.client.map(|client| client.to_string()).unwrap_or_default();
     view! {
-        {KINDS.iter().map(|(name, of)| tick(
-            (*name).to_owned(),
-            move |panel| !*of(&mut panel.timeline.hidden.clone()),
-            move |shown| {
-                let mut hidden = model().panel().timeline.hidden;
-                *of(&mut hidden) = !shown;
-                ViewRequest::Hide(hidden)
-            },
-        )).collect_view()}
+        {KINDS
+            .iter()
+            .map(|(name, of)| tick(
+                (*name).to_owned(),
+                move |panel| !*of(&mut panel.timeline.hidden.clone()),
+                move |shown| {
+                    let mut hidden = model().panel().timeline.hidden;
+                    *of(&mut hidden) = !shown;
+                    ViewRequest::Hide(hidden)
+                },
+            ))
+            .collect_view()}
         {tick("each heartbeat".to_owned(), |panel| panel.timeline.heartbeats, ViewRequest::Heartbeats)}
-        {panel_list(|panel| panel.timeline.members.iter().map(|&node: &NodeId| item(node.0.to_string(), move || tick(
-            node.to_string(),
-            move |panel| !panel.timeline.hidden_nodes.contains(&node),
-            move |shown| ViewRequest::Lane(node, shown),
-        ))).collect())}
+        {panel_list(|panel| {
+            panel
+                .timeline
+                .members
+                .iter()
+                .map(|&node: &NodeId| item(
+                    node.0.to_string(),
+                    move || tick(
+                        node.to_string(),
+                        move |panel| !panel.timeline.hidden_nodes.contains(&node),
+                        move |shown| ViewRequest::Lane(node, shown),
+                    ),
+                ))
+                .collect()
+        })}
         <select data-say="client" aria-label="Client" prop:value=panel_text(shown_client) on:change=widgets::on(client)>
             <option value="">"every client"</option>
-            {panel_list(|panel| panel.timeline.clients.iter().map(|&client| item(client.to_string(), move || view! {
-                <option value=client.to_string()>{format!("client {client}")}</option>
-            })).collect())}
+            {panel_list(|panel| {
+                panel
+                    .timeline
+                    .clients
+                    .iter()
+                    .map(|&client| item(
+                        client.to_string(),
+                        move || view! { <option value=client.to_string()>{format!("client {client}")}</option> },
+                    ))
+                    .collect()
+            })}
         </select>
     }
 }
@@ -164,6 +216,12 @@ fn tick(
     does: impl Fn(bool) -> ViewRequest + 'static,
 ) -> AnyView {
     let changed = widgets::on(move |event: Event| send(Request::View(does(event_target_checked(&event)))));
-    view! { <label><input type="checkbox" prop:checked=panel_flag(is_on) on:change=changed /> " " {label}</label> }
-        .into_any()
+    view! {
+        <label>
+            <input type="checkbox" prop:checked=panel_flag(is_on) on:change=changed />
+            " "
+            {label}
+        </label>
+    }
+    .into_any()
 }

@@ -41,23 +41,47 @@ pub(crate) fn Transport() -> impl IntoView {
         }
     });
     view! {
-        {stored_settings::address_says("embed", "timeline").then(|| view! {
-            <button id="play-button" on:click=run>{text(|model| if model.shown_time_runs() { "Pause" } else { "Go on" }.to_owned())}</button>
-        }.into_any())}
-        <output class="num time" aria-label="Instant that is shown">{text(shown_time)}</output>
-        <button aria-label="Step" title=format!("Let {} ms of time pass, then stop (G); in the past, go to the next event", STEP.0 / 1_000)
-            on:click=step>"Step"</button>
-        <label class="stat speed">"speed"
-            <input node_ref=slider type="range" min="-3" max="1" step="0.01" aria-label="Speed"
+        {stored_settings::address_says("embed", "timeline")
+            .then(|| {
+                view! {
+                    <button id="play-button" on:click=run>
+                        {text(|model| if model.shown_time_runs() { "Pause" } else { "Go on" }.to_owned())}
+                    </button>
+                }
+                    .into_any()
+            })}
+        <output class="num time" aria-label="Instant that is shown">
+            {text(shown_time)}
+        </output>
+        <button
+            aria-label="Step"
+            title=format!("Let {} ms of time pass, then stop (G); in the past, go to the next event", STEP.0 / 1_000)
+            on:click=step
+        >
+            "Step"
+        </button>
+        <label class="stat speed">
+            "speed"
+            <input
+                node_ref=slider
+                type="range"
+                min="-3"
+                max="1"
+                step="0.01"
+                aria-label="Speed"
                 aria-valuetext=text(move |model| format!("{} times", rate(model)))
                 on:input=widgets::on(move |_| {
                     if let Some(rate) = slider.get_untracked().and_then(|slider| chosen_rate(&slider)) {
                         send(Command::ChangeSettings(settings_with(|settings| settings.rate = rate)));
                     }
-                }) />
-            {kept}
+                })
+            /> {kept}
         </label>
-        <button class="num speed-value" title="Back to real time (0)" on:click=act(|| send(Command::ChangeSettings(settings_with(|settings| settings.rate = 1.0))))>
+        <button
+            class="num speed-value"
+            title="Back to real time (0)"
+            on:click=act(|| send(Command::ChangeSettings(settings_with(|settings| settings.rate = 1.0))))
+        >
             {text(move |model| format!("{} ×", rate(model)))}
         </button>
     }

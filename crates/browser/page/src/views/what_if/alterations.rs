@@ -70,10 +70,16 @@ pub(crate) fn AlterDialog() -> impl IntoView {
     });
     view! {
         <dialog id=DIALOG aria-labelledby="alter-title" on:close=closed>
-            <h2 id="alter-title" tabindex="-1" autofocus>"Alter the run"</h2>
-            <p>"Change what Raft relies on, and see what follows. This starts a branch, so your cluster stays as it is."</p>
+            <h2 id="alter-title" tabindex="-1" autofocus>
+                "Alter the run"
+            </h2>
+            <p>
+                "Change what Raft relies on, and see what follows. This starts a branch, so your cluster stays as it is."
+            </p>
             {move || offer.get().map(sections)}
-            <div class="dialog-buttons"><button on:click=act(|| dialog::close(DIALOG))>"Cancel"</button></div>
+            <div class="dialog-buttons">
+                <button on:click=act(|| dialog::close(DIALOG))>"Cancel"</button>
+            </div>
         </dialog>
     }
 }
@@ -82,11 +88,7 @@ fn sections(offer: Offer) -> AnyView {
     let leader = offer.leader;
     let next_index = move |follower, index| {
         if let Some(leader) = leader {
-            alter(Alteration::NextIndex {
-                leader,
-                follower,
-                index,
-            });
+            alter(Alteration::NextIndex { leader, follower, index });
         }
     };
     let remove = act(move || {
@@ -123,15 +125,21 @@ fn sections(offer: Offer) -> AnyView {
         </section>
         <section>
             <h3>"Cut the tail of a log"</h3>
-            <p>"The disk loses the later entries, but keeps its term and its vote. A running node crashes and starts again."</p>
+            <p>
+                "The disk loses the later entries, but keeps its term and its vote. A running node crashes and starts again."
+            </p>
             {form(for_logs, offer.logs, Box::new(|id, last| alter(Alteration::CutLog(id, last))))}
         </section>
         <section>
             <h3>"Let a removed leader step down early"</h3>
-            <p>"From now on, a leader steps down as soon as it has stored its own removal. Raft lets it wait for the commit."</p>
+            <p>
+                "From now on, a leader steps down as soon as it has stored its own removal. Raft lets it wait for the commit."
+            </p>
             <div class="alter-row">
                 <span class="hint">{removal}</span>
-                <button data-do="step-down-early" disabled=cannot_remove on:click=remove>"Remove it in this way"</button>
+                <button data-do="step-down-early" disabled=cannot_remove on:click=remove>
+                    "Remove it in this way"
+                </button>
             </div>
         </section>
     }
@@ -154,7 +162,11 @@ fn form(words: Words, choices: Vec<Choice>, then: Box<dyn Fn(NodeId, LogIndex)>)
     };
     let (chosen, field) = (RwSignal::new(first), NodeRef::<Input>::new());
     let options = choices.iter().map(|choice| {
-        view! { <option value=choice.node.0.to_string() selected=choice.node == first.node>{choice.node.to_string()}</option> }
+        view! {
+            <option value=choice.node.0.to_string() selected=choice.node == first.node>
+                {choice.node.to_string()}
+            </option>
+        }
     });
     let options = options.collect_view();
     let choose = widgets::on(move |event: Event| {
@@ -172,10 +184,20 @@ fn form(words: Words, choices: Vec<Choice>, then: Box<dyn Fn(NodeId, LogIndex)>)
     let of_chosen = move |say: fn(Choice) -> String| -> widgets::Text { Box::new(move || say(chosen.get())) };
     view! {
         <form class="alter-row" data-alter=words.name on:submit=submit>
-            <label><span>{words.node}</span><select on:change=choose>{options}</select></label>
-            <label><span>{words.number}</span>
-                <input node_ref=field type="number" required min=of_chosen(|it| it.least.to_string()) max=of_chosen(|it| it.most.to_string())
-                    prop:value=of_chosen(|it| it.suggested.to_string()) />
+            <label>
+                <span>{words.node}</span>
+                <select on:change=choose>{options}</select>
+            </label>
+            <label>
+                <span>{words.number}</span>
+                <input
+                    node_ref=field
+                    type="number"
+                    required
+                    min=of_chosen(|it| it.least.to_string())
+                    max=of_chosen(|it| it.most.to_string())
+                    prop:value=of_chosen(|it| it.suggested.to_string())
+                />
             </label>
             <span class="hint">{of_chosen(|it| format!("now {}", it.now))}</span>
             <button type="submit">{words.button}</button>
@@ -199,19 +221,24 @@ fn notice(alteration: Alteration) -> AnyView {
         signals().panel.track();
         let verdict = &model.panel().verdict;
         let holds = verdict.violation.is_none() && verdict.unjudged.is_none();
-        if holds {
-            "No guarantee is violated in this branch."
-        } else {
-            ""
-        }
-        .to_owned()
+        if holds { "No guarantee is violated in this branch." } else { "" }.to_owned()
     });
     view! {
         <div class="notice altered">
             <details open=!browser::is_narrow()>
                 <summary>{format!("altered: {alteration}")}</summary>
-                <button data-do="play-altered" hidden=browser::prefers_reduced_motion() on:click=widgets::request(|| Request::PlayChanges)>"Show what follows"</button>
-                <p><span>{consequence(alteration)}</span>" "<b>{holds}</b></p>
+                <button
+                    data-do="play-altered"
+                    hidden=browser::prefers_reduced_motion()
+                    on:click=widgets::request(|| Request::PlayChanges)
+                >
+                    "Show what follows"
+                </button>
+                <p>
+                    <span>{consequence(alteration)}</span>
+                    " "
+                    <b>{holds}</b>
+                </p>
             </details>
         </div>
     }

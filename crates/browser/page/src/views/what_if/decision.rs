@@ -52,7 +52,11 @@ fn form() -> AnyView {
             item(label.clone(), move || {
                 let (value, own) = (label.clone(), label.clone());
                 let is_chosen: Flag = Box::new(move || chosen().is_some_and(|it| label_of(&it) == own));
-                view! { <option value=value prop:selected=is_chosen>{label}</option> }
+                view! {
+                    <option value=value prop:selected=is_chosen>
+                        {label}
+                    </option>
+                }
             })
         };
         with_decision(|it| it.offered.all.iter().map(option).collect())
@@ -62,12 +66,7 @@ fn form() -> AnyView {
     });
     let pick = widgets::on(move |event: Event| picked.set(event_target_value(&event)));
     let look_back = widgets::on(move |event: Event| {
-        seconds.set(
-            event_target_value(&event)
-                .trim_end_matches('s')
-                .parse()
-                .unwrap_or(SECONDS[0]),
-        );
+        seconds.set(event_target_value(&event).trim_end_matches('s').parse().unwrap_or(SECONDS[0]));
     });
     let start = act(move || {
         if untrack(is_running) {
@@ -83,13 +82,23 @@ fn form() -> AnyView {
     let refusal: Text = Box::new(|| with_decision(|it| it.refusal.clone()));
     view! {
         <h3 id="decision-title">"When was it decided?"</h3>
-        <p class="decision-note" hidden=some>"This run has no outcome to ask about yet: no election, no lost push and no violated guarantee."</p>
-        <select aria-label="Outcome of the shown run" hidden=none() on:change=pick>{options}</select>
+        <p class="decision-note" hidden=some>
+            "This run has no outcome to ask about yet: no election, no lost push and no violated guarantee."
+        </p>
+        <select aria-label="Outcome of the shown run" hidden=none() on:change=pick>
+            {options}
+        </select>
         <div class="future-limits" hidden=none()>
-            <select aria-label="How far to look back" on:change=look_back>{spans.collect_view()}</select>
-            <button type="button" data-do="decide" on:click=start>{button}</button>
+            <select aria-label="How far to look back" on:change=look_back>
+                {spans.collect_view()}
+            </select>
+            <button type="button" data-do="decide" on:click=start>
+                {button}
+            </button>
         </div>
-        <p class="refused" role="alert">{refusal}</p>
+        <p class="refused" role="alert">
+            {refusal}
+        </p>
     }
     .into_any()
 }
@@ -98,10 +107,7 @@ fn form() -> AnyView {
 fn effort(decision: &Decision) -> String {
     let (tried, took_ms) = (decision.report.tried, decision.took_ms.max(1));
     let seconds = format!("{}.{}", took_ms / 1_000, took_ms % 1_000 / 100);
-    format!(
-        "{tried} futures tried in {seconds} s, {} a second",
-        tried * 1_000 / took_ms
-    )
+    format!("{tried} futures tried in {seconds} s, {} a second", tried * 1_000 / took_ms)
 }
 
 fn mean_length(report: &DecisionReport) -> String {
@@ -117,22 +123,20 @@ fn result() -> AnyView {
     let effort: Text = Box::new(|| with_decision(effort));
     let events = list(Box::new(move || {
         let event = |(title, detail): (String, String)| {
-            item(
-                format!("{title}{detail}"),
-                move || view! { <li><span>{title}</span><small>{detail}</small></li> },
-            )
+            item(format!("{title}{detail}"), move || {
+                view! {
+                    <li>
+                        <span>{title}</span>
+                        <small>{detail}</small>
+                    </li>
+                }
+            })
         };
-        with_decision(|it| it.report.events.clone())
-            .into_iter()
-            .map(event)
-            .collect()
+        with_decision(|it| it.report.events.clone()).into_iter().map(event).collect()
     }));
     let notes = list(Box::new(move || {
         let note = |note: String| item(note.clone(), move || view! { <p>{note}</p> });
-        with_decision(|it| it.report.notes.clone())
-            .into_iter()
-            .map(note)
-            .collect()
+        with_decision(|it| it.report.notes.clone()).into_iter().map(note).collect()
     }));
     let show = act(move || {
         if let Some(rise) = untrack(|| with_decision(|it| it.report.rise)) {
@@ -151,16 +155,32 @@ fn result() -> AnyView {
         </p>
         <div class="decision-result" hidden=flag(|it| it.asked.is_none())>
             <p class="future-note">{asked}</p>
-            <progress aria-label="Futures tried" max=text(|it| it.planned.max(1).to_string()) value=text(|it| it.tried.to_string())
-                hidden=flag(|_| !is_running())></progress>
+            <progress
+                aria-label="Futures tried"
+                max=text(|it| it.planned.max(1).to_string())
+                value=text(|it| it.tried.to_string())
+                hidden=flag(|_| !is_running())
+            ></progress>
             <h4>{text(|it| it.headline.clone())}</h4>
             <ul>{events}</ul>
             {notes}
             <p hidden=flag(|it| is_running() || it.report.is_finished)>"Cancelled before the curve was finished."</p>
-            <p class="future-note" data-effort="" hidden=flag(|it| it.report.tried == 0)><span>{effort}</span><span>{text(mean_length)}</span></p>
+            <p class="future-note" data-effort="" hidden=flag(|it| it.report.tried == 0)>
+                <span>{effort}</span>
+                <span>{text(mean_length)}</span>
+            </p>
             <div class="future-acts">
-                <button class="future-main" data-do="show decision" hidden=flag(|it| it.report.rise.is_none()) on:click=show>"Show this instant"</button>
-                <button data-do="remove curve" on:click=clear>"Remove the curve"</button>
+                <button
+                    class="future-main"
+                    data-do="show decision"
+                    hidden=flag(|it| it.report.rise.is_none())
+                    on:click=show
+                >
+                    "Show this instant"
+                </button>
+                <button data-do="remove curve" on:click=clear>
+                    "Remove the curve"
+                </button>
             </div>
         </div>
     }

@@ -44,7 +44,10 @@ pub(crate) fn AskTheFuture() -> impl IntoView {
             "The search continues a copy of the cluster from the shown instant, thousands of times, each time with other faults. The cluster itself is not touched."
         </p>
         {shown}
-        <div class="future-asked" hidden=is_new><h3>"You have asked"</h3>{earlier}</div>
+        <div class="future-asked" hidden=is_new>
+            <h3>"You have asked"</h3>
+            {earlier}
+        </div>
     }
 }
 
@@ -53,10 +56,7 @@ fn goals() -> Vec<(String, String)> {
 }
 
 fn name_of(goal: &str) -> Option<String> {
-    goals()
-        .into_iter()
-        .find(|(known, _)| known == goal)
-        .map(|(_, name)| name)
+    goals().into_iter().find(|(known, _)| known == goal).map(|(_, name)| name)
 }
 
 fn form() -> AnyView {
@@ -79,7 +79,11 @@ fn form() -> AnyView {
         let option = |(value, name): (String, String)| {
             item(value.clone(), move || {
                 let own = value.clone();
-                view! { <option value=value prop:selected=move || goal() == own>{name}</option> }
+                view! {
+                    <option value=value prop:selected=move || goal() == own>
+                        {name}
+                    </option>
+                }
             })
         };
         goals().into_iter().map(option).collect()
@@ -93,7 +97,16 @@ fn form() -> AnyView {
                 kinds.push(kind);
             }
         });
-        view! { <button type="button" title=title aria-pressed=move || pressed(question.read().kinds.contains(&kind)) on:click=toggle>{name}</button> }
+        view! {
+            <button
+                type="button"
+                title=title
+                aria-pressed=move || pressed(question.read().kinds.contains(&kind))
+                on:click=toggle
+            >
+                {name}
+            </button>
+        }
     });
     let is_running = || with_searches(Searches::finds_future);
     // The form is never submitted, because the sandbox of a frame may forbid that.
@@ -116,19 +129,44 @@ fn form() -> AnyView {
             <label for="future-goal">"Find a future in which"</label>
             <select id="future-goal" on:change=set_goal()>
                 {options}
-                <option value="" prop:selected=move || name_of(&goal()).is_none()>"your own sentence holds"</option>
+                <option value="" prop:selected=move || name_of(&goal()).is_none()>
+                    "your own sentence holds"
+                </option>
             </select>
-            <input type="text" aria-label="The goal as a sentence that you can change" aria-describedby="future-refusal" maxlength="300" spellcheck="false"
-                autocapitalize="off" autocomplete="off" placeholder="node 2 leads and a follower lags" prop:value=goal on:input=set_goal() on:keydown=enter />
+            <input
+                type="text"
+                aria-label="The goal as a sentence that you can change"
+                aria-describedby="future-refusal"
+                maxlength="300"
+                spellcheck="false"
+                autocapitalize="off"
+                autocomplete="off"
+                placeholder="node 2 leads and a follower lags"
+                prop:value=goal
+                on:input=set_goal()
+                on:keydown=enter
+            />
             <div class="future-limits">
                 {limit("Most faults", &[1, 2, 3, 4, 5, 6, 8], within_faults, question, |question| &mut question.faults)}
-                {limit("Longest time", &[1, 2, 3, 5, 10, 30], within_seconds, question, |question| &mut question.seconds)}
+                {limit(
+                    "Longest time",
+                    &[1, 2, 3, 5, 10, 30],
+                    within_seconds,
+                    question,
+                    |question| &mut question.seconds,
+                )}
             </div>
             <div class="future-kinds">
-                <div role="group" aria-label="Kinds of faults">{kinds.collect_view()}</div>
-                <button type="button" class="future-main" data-do="search future" on:click=act(search)>{move || if is_running() { "Cancel" } else { "Search" }}</button>
+                <div role="group" aria-label="Kinds of faults">
+                    {kinds.collect_view()}
+                </div>
+                <button type="button" class="future-main" data-do="search future" on:click=act(search)>
+                    {move || if is_running() { "Cancel" } else { "Search" }}
+                </button>
             </div>
-            <p id="future-refusal" class="refused" role="alert">{|| with_searches(|searches| searches.futures.refusal.clone())}</p>
+            <p id="future-refusal" class="refused" role="alert">
+                {|| with_searches(|searches| searches.futures.refusal.clone())}
+            </p>
         </form>
     }
     .into_any()
@@ -157,10 +195,19 @@ fn limit(
     let choose = widgets::on(move |event: Event| {
         *field(&mut question.write()) = event_target_value(&event).parse().unwrap_or(first)
     });
-    let options = values
-        .iter()
-        .map(|&value| view! { <option value=value.to_string() selected=value == first>{name(value)}</option> });
-    view! { <select aria-label=label on:change=choose>{options.collect_view()}</select> }.into_any()
+    let options = values.iter().map(|&value| {
+        view! {
+            <option value=value.to_string() selected=value == first>
+                {name(value)}
+            </option>
+        }
+    });
+    view! {
+        <select aria-label=label on:change=choose>
+            {options.collect_view()}
+        </select>
+    }
+    .into_any()
 }
 
 /// Returns a text that follows the progress of a search.
@@ -192,7 +239,11 @@ fn result(inquiry: Inquiry) -> AnyView {
         let open = act(move || {
             send(Request::OpenFuture(branch.clone()));
         });
-        view! { <button class="future-main" data-do="open future" on:click=open>"Open as a branch"</button> }
+        view! {
+            <button class="future-main" data-do="open future" on:click=open>
+                "Open as a branch"
+            </button>
+        }
     });
     let again = match &inquiry.outcome {
         Some(FutureOutcome::Found(found)) if !found.comes_by_itself => Some("Another"),
@@ -205,23 +256,34 @@ fn result(inquiry: Inquiry) -> AnyView {
             // This button disappears.
             browser::focus("[data-do='search future']");
         });
-        view! { <button data-do="another future" on:click=again>{label}</button> }
+        view! {
+            <button data-do="another future" on:click=again>
+                {label}
+            </button>
+        }
     });
     // The limits of the question must not pass for the bounds of an "impossible".
     let is_impossible = inquiry.is_impossible();
     let from = format!("From {} at {}", inquiry.start.name, clock(inquiry.start.at));
-    let class = if found.is_some_and(|found| found.violation.is_some()) {
-        "bad"
-    } else {
-        ""
-    };
+    let class = if found.is_some_and(|found| found.violation.is_some()) { "bad" } else { "" };
     view! {
         <div class="future-result">
             <h3>{inquiry.headline()}</h3>
-            <p class="future-note"><span>{from}</span><span hidden=is_impossible>{within_faults(inquiry.question.faults)}</span><span hidden=is_impossible>{within_seconds(inquiry.question.seconds)}</span></p>
+            <p class="future-note">
+                <span>{from}</span>
+                <span hidden=is_impossible>{within_faults(inquiry.question.faults)}</span>
+                <span hidden=is_impossible>{within_seconds(inquiry.question.seconds)}</span>
+            </p>
             <p class="future-note">{progress(number, Inquiry::effort)}</p>
-            <progress aria-label="Futures tried" max=FUTURES_MAX.to_string() value=progress(number, |it| it.tried.to_string()) hidden=inquiry.outcome.is_some()></progress>
-            <p class="future-note" hidden={inquiry.outcome.is_some() || is_impossible}>{progress(number, all_states_effort)}</p>
+            <progress
+                aria-label="Futures tried"
+                max=FUTURES_MAX.to_string()
+                value=progress(number, |it| it.tried.to_string())
+                hidden=inquiry.outcome.is_some()
+            ></progress>
+            <p class="future-note" hidden=inquiry.outcome.is_some() || is_impossible>
+                {progress(number, all_states_effort)}
+            </p>
             {inquiry.possibility().map(possibility)}
             {found.map(|found| story(found, goal_of(&inquiry)))}
             <p class=class>{inquiry.explanation().to_owned()}</p>
@@ -232,18 +294,26 @@ fn result(inquiry: Inquiry) -> AnyView {
 }
 
 fn story(found: &FoundFuture, goal: AnyView) -> AnyView {
-    let line = |class: String, at: Instant, text: AnyView| view! { <li class=class><span class="num">{clock(at)}</span><i></i>{text}</li> };
+    let line = |class: String, at: Instant, text: AnyView| {
+        view! {
+            <li class=class>
+                <span class="num">{clock(at)}</span>
+                <i></i>
+                {text}
+            </li>
+        }
+    };
     let lines = found.lines.iter().map(|it| {
         let class = it.term.map_or_default(|term| format!("decision t{}", term.0 % 5));
         line(class, it.at, view! { <span>{it.text.clone()}</span> }.into_any())
     });
-    let strokes = found
-        .picture
-        .iter()
-        .map(|stroke| view! { <path class=stroke.class.clone() d=stroke.path.clone() /> });
+    let strokes =
+        found.picture.iter().map(|stroke| view! { <path class=stroke.class.clone() d=stroke.path.clone() /> });
     view! {
         <div class="future-story">
-            <svg viewBox="0 0 240 110" preserveAspectRatio="none" aria-hidden="true">{strokes.collect_view()}</svg>
+            <svg viewBox="0 0 240 110" preserveAspectRatio="none" aria-hidden="true">
+                {strokes.collect_view()}
+            </svg>
             <ol>{lines.collect_view()}{line("future-goal".to_owned(), found.at, goal)}</ol>
         </div>
     }
@@ -253,8 +323,12 @@ fn story(found: &FoundFuture, goal: AnyView) -> AnyView {
 fn row(inquiry: &Inquiry) -> AnyView {
     let number = inquiry.number;
     view! {
-        <button aria-current=move || pressed(with_searches(|searches| searches.futures.shown) == number) on:click=act(move || send(SearchCommand::ShowFuture(number)))>
-            {goal_of(inquiry)}<small>{progress(number, Inquiry::headline)}</small>
+        <button
+            aria-current=move || pressed(with_searches(|searches| searches.futures.shown) == number)
+            on:click=act(move || send(SearchCommand::ShowFuture(number)))
+        >
+            {goal_of(inquiry)}
+            <small>{progress(number, Inquiry::headline)}</small>
         </button>
     }
     .into_any()

@@ -24,10 +24,19 @@ pub(super) fn possibility(possibility: &Possibility) -> AnyView {
         ),
         Possibility::Undecided(why) => ("future-undecided", why.clone(), None),
     };
-    view! { <p class=class>{text}</p>{details} }.into_any()
+    view! {
+        <p class=class>{text}</p>
+        {details}
+    }
+    .into_any()
 }
 
 fn bound_list(bounds: &SearchBounds) -> AnyView {
-    let rows = named_bounds(bounds).map(|(name, most)| view! { <dt>{name}</dt><dd>{most.to_string()}</dd> });
+    let rows = named_bounds(bounds).map(|(name, most)| {
+        view! {
+            <dt>{name}</dt>
+            <dd>{most.to_string()}</dd>
+        }
+    });
     view! { <dl class="search-bounds">{rows.collect_view()}</dl> }.into_any()
 }

@@ -64,10 +64,7 @@ impl Subject {
 
     /// Returns the sentences of the last step. After a dare, the reason follows the difference: a reader may have skipped it.
     fn ending(&self) -> Vec<String> {
-        let reason = self
-            .dared_rule()
-            .and(self.pair.stop)
-            .and_then(|_| self.change.sentence());
+        let reason = self.dared_rule().and(self.pair.stop).and_then(|_| self.change.sentence());
         let mut lines = self.pair.ending.differences();
         lines.extend(reason.or_else(|| self.pair.ending.common()));
         lines
@@ -95,11 +92,7 @@ impl Subject {
         let mut texts: Vec<String> = sides.map(|side| translated(&self.at(side, step).0)).collect();
         // Of two sentences that differ only in a number, a person reads one.
         texts.dedup_by_key(|text| text.replace(char::is_numeric, ""));
-        texts
-            .iter()
-            .map(|text| tempo.wait_ms(text))
-            .sum::<f64>()
-            .max(STEP_MS_MIN)
+        texts.iter().map(|text| tempo.wait_ms(text)).sum::<f64>().max(STEP_MS_MIN)
     }
 }
 
@@ -142,12 +135,7 @@ pub(crate) async fn question(change: Change) -> String {
         _ => None,
     };
     let all = rules::parse(&file.unwrap_or_default());
-    change.question(&|rule| {
-        all.iter()
-            .find(|it| it.rule == rule)
-            .map_or(rule.name(), |it| &it.title)
-            .to_owned()
-    })
+    change.question(&|rule| all.iter().find(|it| it.rule == rule).map_or(rule.name(), |it| &it.title).to_owned())
 }
 
 /// Plays a what-if.
@@ -155,20 +143,10 @@ pub(crate) async fn open(passage: Passage, change: Change) {
     match ask(&EpisodeRequest::Compare(passage.clone(), change)).await {
         Ok(pair) => {
             let question = question(change).await;
-            let subject = Subject {
-                passage,
-                change,
-                question,
-                pair,
-            };
-            let tempo = Some(signals().tempo.get_untracked())
-                .filter(|tempo| *tempo != Tempo::Full)
-                .unwrap_or(Tempo::Reading);
-            send(PlayerCommand::Compare(
-                (0..subject.last_step())
-                    .map(|step| subject.wait_ms(step, tempo))
-                    .collect(),
-            ));
+            let subject = Subject { passage, change, question, pair };
+            let tempo =
+                Some(signals().tempo.get_untracked()).filter(|tempo| *tempo != Tempo::Full).unwrap_or(Tempo::Reading);
+            send(PlayerCommand::Compare((0..subject.last_step()).map(|step| subject.wait_ms(step, tempo)).collect()));
             sides().subject.set(Some(subject));
             dialog::open(DIALOG);
         }
@@ -218,9 +196,7 @@ impl Sides {
         });
         let moves =
             move || self.look(|it| self.step.get() < it.pair.tracks[side].len()) && !browser::prefers_reduced_motion();
-        Some(stage::stage(slide, on_frame, move || {
-            if moves() { comparison().motion() } else { 1.0 }
-        }))
+        Some(stage::stage(slide, on_frame, move || if moves() { comparison().motion() } else { 1.0 }))
     }
 
     /// Shows the end of the what-if on the stage, as a branch.
@@ -237,13 +213,7 @@ impl Sides {
         if comparison().is_playing {
             command(PlayerCommand::PlayOrPause);
         }
-        if let Some(Subject {
-            passage,
-            change,
-            question,
-            ..
-        }) = self.subject.get_untracked()
-        {
+        if let Some(Subject { passage, change, question, .. }) = self.subject.get_untracked() {
             episode_link::open_for(episode_link::Way::Link, passage, change, question);
         }
     }
@@ -271,9 +241,14 @@ impl Sides {
         let says_no = flag(move |_| side == 1 && self.look(|it| it.pair.stop) == Some(self.step.get()));
         view! {
             <section data-says-no=says_no>
-                <h3><span>{title}</span><small>{label}</small></h3>
+                <h3>
+                    <span>{title}</span>
+                    <small>{label}</small>
+                </h3>
                 <div class="pair-picture">{move || self.stage(side)}</div>
-                <div class="pair-sentence" aria-live="polite">{move || lit_sentence(said.get())}</div>
+                <div class="pair-sentence" aria-live="polite">
+                    {move || lit_sentence(said.get())}
+                </div>
             </section>
         }
         .into_any()
@@ -326,7 +301,14 @@ pub(crate) fn SideBySide() -> impl IntoView {
     let ending = list(Box::new(move || {
         let shown = sides.look(Subject::ending).into_iter().filter(|_| sides.is_at_end());
         shown
-            .map(|line| item(line.clone(), move || view! { <span>{line}</span>" " }))
+            .map(|line| {
+                item(line.clone(), move || {
+                    view! {
+                        <span>{line}</span>
+                        " "
+                    }
+                })
+            })
             .collect()
     }));
     let pause_name = text(move |_| {
@@ -376,26 +358,67 @@ pub(crate) fn SideBySide() -> impl IntoView {
     let invites = flag(move |model| model.shared_run().is_some() && !model.shows_dare() && sides.is_at_end());
     view! {
         <dialog id=DIALOG aria-label="What if…" data-invites=invites on:keydown=key on:close=closed>
-            <IntroductionLine />{sides.side(0)}{sides.side(1)}
-            <p class="pair-ending" role="status">{ending}</p>
+            <IntroductionLine />
+            {sides.side(0)}
+            {sides.side(1)}
+            <p class="pair-ending" role="status">
+                {ending}
+            </p>
             <div class="pair-controls">
-                <button data-do="pair-back" aria-label="Previous sentence" on:click=act(|| command(PlayerCommand::Previous))>"‹"</button>
-                <button data-do="pair-pause" autofocus on:click=act(|| command(PlayerCommand::PlayOrPause))>{pause_name}</button>
-                <button data-do="pair-next" aria-label="Next sentence" on:click=act(|| command(PlayerCommand::Next))>"›"</button>
-                <span>{text(move |_| format!("{} / {}", sides.step.get() + 1, sides.look(Subject::last_step) + 1))}</span>
-                <button data-do="pair-skip" on:click=act(|| command(PlayerCommand::Skip))>"Skip"</button>
+                <button
+                    data-do="pair-back"
+                    aria-label="Previous sentence"
+                    on:click=act(|| command(PlayerCommand::Previous))
+                >
+                    "‹"
+                </button>
+                <button data-do="pair-pause" autofocus on:click=act(|| command(PlayerCommand::PlayOrPause))>
+                    {pause_name}
+                </button>
+                <button data-do="pair-next" aria-label="Next sentence" on:click=act(|| command(PlayerCommand::Next))>
+                    "›"
+                </button>
+                <span>
+                    {text(move |_| format!("{} / {}", sides.step.get() + 1, sides.look(Subject::last_step) + 1))}
+                </span>
+                <button data-do="pair-skip" on:click=act(|| command(PlayerCommand::Skip))>
+                    "Skip"
+                </button>
             </div>
             <div class="pair-controls">
                 <button data-do="pair-dare" hidden=flag(move |_| !is_dare()) on:click=dare>
                     {text(|model| if model.shows_dare() { dare::next_label() } else { "Try it yourself".to_owned() })}
                 </button>
-                <button data-do="pair-tie" hidden=flag(move |model| !can_tie(model)) title="Use the paper’s Raft in your own cluster, and fire all timers at once"
-                    on:click=tie>"Try it live"</button>
-                <button data-do="pair-another" hidden=flag(move |model| sides.look(Subject::restores_rule) || can_tie(model)) on:click=another>"Another what-if"</button>
-                <button data-do="pair-go-on" hidden=flag(move |_| is_dare()) title="Show the what-if as a branch, and act in it" on:click=act(move || browser::spawn(sides.go_on()))>"Go on here"</button>
-                <button data-do="pair-link" on:click=act(move || sides.copy_link())>"Copy link"</button>
+                <button
+                    data-do="pair-tie"
+                    hidden=flag(move |model| !can_tie(model))
+                    title="Use the paper’s Raft in your own cluster, and fire all timers at once"
+                    on:click=tie
+                >
+                    "Try it live"
+                </button>
+                <button
+                    data-do="pair-another"
+                    hidden=flag(move |model| sides.look(Subject::restores_rule) || can_tie(model))
+                    on:click=another
+                >
+                    "Another what-if"
+                </button>
+                <button
+                    data-do="pair-go-on"
+                    hidden=flag(move |_| is_dare())
+                    title="Show the what-if as a branch, and act in it"
+                    on:click=act(move || browser::spawn(sides.go_on()))
+                >
+                    "Go on here"
+                </button>
+                <button data-do="pair-link" on:click=act(move || sides.copy_link())>
+                    "Copy link"
+                </button>
             </div>
-            <button data-do="pair-close" aria-label="Close" on:click=act(close)>"✕"</button>
+            <button data-do="pair-close" aria-label="Close" on:click=act(close)>
+                "✕"
+            </button>
         </dialog>
     }
 }

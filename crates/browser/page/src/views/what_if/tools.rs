@@ -25,7 +25,9 @@ pub(super) fn Tools() -> impl IntoView {
         <details class="what-if-tools" open=is_open>
             <summary>"More tools"</summary>
             <div class="future-acts">
-                <button data-do="alter-run" aria-haspopup="dialog" on:click=alter>"Alter the run"</button>
+                <button data-do="alter-run" aria-haspopup="dialog" on:click=alter>
+                    "Alter the run"
+                </button>
             </div>
             <AskTheFuture />
             <WhenDecided />

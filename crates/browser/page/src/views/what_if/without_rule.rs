@@ -20,11 +20,20 @@ use crate::views::share::episode_link::{self, Way};
 /// the rule, because a card can show several.
 pub(crate) fn button(rule: Rule) -> AnyView {
     if dare_without(rule).is_some() {
-        view! { <button data-do="take-rule" on:click=act(move || send(Command::OpenDare(rule)))>{format!("Take away the rule “{}”", title(rule))}</button> }
-            .into_any()
+        view! {
+            <button data-do="take-rule" on:click=act(move || send(Command::OpenDare(rule)))>
+                {format!("Take away the rule “{}”", title(rule))}
+            </button>
+        }
+        .into_any()
     } else {
         let play = act(move || browser::spawn(async move { report(play_without(rule).await) }));
-        view! { <button data-do="without-rule" aria-haspopup="dialog" on:click=play>{Change::Without(rule).question(&|rule| title(rule).to_owned())}</button> }.into_any()
+        view! {
+            <button data-do="without-rule" aria-haspopup="dialog" on:click=play>
+                {Change::Without(rule).question(&|rule| title(rule).to_owned())}
+            </button>
+        }
+        .into_any()
     }
 }
 

@@ -41,10 +41,7 @@ impl Hasher for Variant {
 }
 
 fn name_of(claim: &dyn Debug) -> String {
-    format!("{claim:?}")
-        .chars()
-        .take_while(char::is_ascii_alphabetic)
-        .collect()
+    format!("{claim:?}").chars().take_while(char::is_ascii_alphabetic).collect()
 }
 
 impl Findings {
@@ -63,9 +60,7 @@ impl Findings {
             *seen |= bit;
             self.kinds.push((name_of(claim), sentence.to_string()));
         }
-        self.require(is_true, type_name::<T>(), &|| {
-            format!("{claim:?}: {}", sentence.to_string())
-        });
+        self.require(is_true, type_name::<T>(), &|| format!("{claim:?}: {}", sentence.to_string()));
     }
 
     /// Notes whether a statement is true. `example` begins with its kind.
@@ -74,9 +69,7 @@ impl Findings {
         if !is_true {
             let (example, (run, screen, at)) = (example(), &self.place);
             let kind: String = example.chars().take_while(char::is_ascii_alphabetic).collect();
-            let known = self
-                .wrong
-                .entry(format!("{} {kind}, {screen}", subject.rsplit("::").next().unwrap()));
+            let known = self.wrong.entry(format!("{} {kind}, {screen}", subject.rsplit("::").next().unwrap()));
             known.or_insert_with(|| (0, format!("{run} at {at}: {example}"))).0 += 1;
         }
     }
@@ -89,22 +82,13 @@ impl Findings {
     /// Fails if a claim was false, if one of these kinds was never made, or if a sentence has no German.
     pub(crate) fn conclude(self, expected: &[&str]) {
         println!("{} claims of {} kinds", self.judged, self.kinds.len());
-        let mut faults: Vec<String> = (self.wrong.iter())
-            .map(|(kind, (count, example))| format!("{count} × {kind}: {example}"))
-            .collect();
+        let mut faults: Vec<String> =
+            (self.wrong.iter()).map(|(kind, (count, example))| format!("{count} × {kind}: {example}")).collect();
         let is_missing = |kind: &&&str| self.kinds.iter().all(|(name, _)| name != **kind);
-        faults.extend(
-            expected
-                .iter()
-                .filter(is_missing)
-                .map(|kind| format!("never claimed: {kind}")),
-        );
+        faults.extend(expected.iter().filter(is_missing).map(|kind| format!("never claimed: {kind}")));
         let german = fs::read_to_string(super::texts().join("de/page.txt")).unwrap();
         let translator = Translator::new(Catalogue::parse(&german).unwrap());
-        let english = self
-            .kinds
-            .iter()
-            .filter(|(_, text)| !translator.translate(text).is_complete);
+        let english = self.kinds.iter().filter(|(_, text)| !translator.translate(text).is_complete);
         faults.extend(english.map(|(_, text)| format!("no German: {text}")));
         assert!(faults.is_empty(), "\n{}", faults.join("\n"));
     }

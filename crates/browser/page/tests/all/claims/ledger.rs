@@ -113,8 +113,7 @@ impl State {
     }
 
     pub(super) fn entry(&self, index: LogIndex) -> Option<&Entry<Command>> {
-        self.log
-            .get(index.0.checked_sub(self.status.snapshot_index.0 + 1)? as usize)
+        self.log.get(index.0.checked_sub(self.status.snapshot_index.0 + 1)? as usize)
     }
 
     pub(super) fn has_same_write(&self, one: LogIndex, other: LogIndex) -> bool {
@@ -132,17 +131,13 @@ impl State {
 
     /// Reports whether the log or the snapshot has an entry. A term of 0 stands for the committed entry.
     pub(super) fn has(&self, index: LogIndex, term: Term) -> bool {
-        self.term_at(index)
-            .is_some_and(|own| own == term || own == Term(0) || term == Term(0))
+        self.term_at(index).is_some_and(|own| own == term || own == Term(0) || term == Term(0))
     }
 }
 
 impl Ledger {
     pub(super) fn new(members: &[NodeId], is_resumed: bool) -> Ledger {
-        let mut ledger = Ledger {
-            is_resumed,
-            ..Ledger::default()
-        };
+        let mut ledger = Ledger { is_resumed, ..Ledger::default() };
         for id in members {
             ledger.make_room(*id);
         }
@@ -160,8 +155,7 @@ impl Ledger {
 
     /// Reports whether a node has ever had a role in a term.
     pub(super) fn has_been(&self, id: NodeId, role: Role, term: Term) -> bool {
-        self.member(id)
-            .is_some_and(|member| member.roles.contains(&(role, term)))
+        self.member(id).is_some_and(|member| member.roles.contains(&(role, term)))
     }
 
     fn member(&self, id: NodeId) -> Option<&Member> {
@@ -258,10 +252,9 @@ impl Ledger {
                             | Event::VoteRefused { .. }),
                         ),
                 } => self.decisions.push((at, *node, decision.clone())),
-                RunEventKind::Reported {
-                    node,
-                    event: NodeEvent::Raft(Event::CommitAdvanced { to, copies, .. }),
-                } if !copies.is_empty() => {
+                RunEventKind::Reported { node, event: NodeEvent::Raft(Event::CommitAdvanced { to, copies, .. }) }
+                    if !copies.is_empty() =>
+                {
                     if let Some((_, before)) = before.iter().find(|(id, _)| id == node) {
                         self.note_commit(at, *node, *to, before);
                     }
@@ -279,9 +272,7 @@ impl Ledger {
         }
         for id in &changed {
             let Some(state) = self.running(*id) else { continue };
-            let known = (1..=state.status.commit_index.0)
-                .map(LogIndex)
-                .zip(state.terms.iter().copied());
+            let known = (1..=state.status.commit_index.0).map(LogIndex).zip(state.terms.iter().copied());
             let rivals = Vec::from_iter(known.filter(|(index, term)| !self.is_committed(*index, *term)));
             self.rivals.extend(rivals);
         }
@@ -304,11 +295,7 @@ impl Ledger {
         }
         if let Some(known) = member.states.first_mut().filter(|_| member.runs && member.has_memory) {
             (known.status.deadline, known.status.timeout) = (status.deadline, status.timeout);
-            let has_same_end = node
-                .view()
-                .log
-                .last()
-                .is_none_or(|last| known.terms.last() == Some(&last.term));
+            let has_same_end = node.view().log.last().is_none_or(|last| known.terms.last() == Some(&last.term));
             if known.status == status && known.cut == cut && known.boot == node.boot_number() && has_same_end {
                 return false;
             }
@@ -321,11 +308,7 @@ impl Ledger {
         let is_known = |(index, term): &(LogIndex, &Term)| {
             before.is_some_and(|it| *index <= it.status.durable_index && it.term_at(*index) == Some(**term))
         };
-        for (index, term) in (1..=status.durable_index.0)
-            .map(LogIndex)
-            .zip(&state.terms)
-            .skip_while(is_known)
-        {
+        for (index, term) in (1..=status.durable_index.0).map(LogIndex).zip(&state.terms).skip_while(is_known) {
             self.flushed.entry((id, index, *term)).or_insert(at);
         }
         (member.runs, member.has_memory, member.states) = (true, true, vec![state]);
@@ -341,17 +324,10 @@ impl Ledger {
             self.counted = self.counted.max(index);
         }
         if index > self.committed() {
-            self.committed
-                .extend(&now.terms[self.committed.len()..index.0 as usize]);
+            self.committed.extend(&now.terms[self.committed.len()..index.0 as usize]);
             self.witness = self.runs(leader).then_some(leader);
         }
-        self.commits.push(Commit {
-            at,
-            leader,
-            index,
-            term,
-            configurations,
-        });
+        self.commits.push(Commit { at, leader, index, term, configurations });
     }
 
     /// Returns the last entry that any leader has committed.
@@ -360,9 +336,7 @@ impl Ledger {
     }
 
     pub(super) fn is_committed(&self, index: LogIndex, term: Term) -> bool {
-        let known = (index.0 as usize)
-            .checked_sub(1)
-            .and_then(|position| self.committed.get(position));
+        let known = (index.0 as usize).checked_sub(1).and_then(|position| self.committed.get(position));
         known.is_some_and(|known| *known == term || *known == Term(0) || term == Term(0))
             || self.rivals.contains(&(index, term))
     }
@@ -370,16 +344,8 @@ impl Ledger {
     /// Reports whether a log lacks one of the first committed entries, up to an index.
     pub(super) fn lacks_committed(&self, state: &State, last: LogIndex) -> bool {
         // Two leaders of one term give different entries the same index and term.
-        let mut knowing = self
-            .ids
-            .iter()
-            .flat_map(|id| self.states(*id))
-            .filter(|it| it.status.commit_index >= last);
-        let has_twin = knowing.any(|it| {
-            it.entry(last)
-                .zip(state.entry(last))
-                .is_some_and(|(one, other)| one != other)
-        });
+        let mut knowing = self.ids.iter().flat_map(|id| self.states(*id)).filter(|it| it.status.commit_index >= last);
+        let has_twin = knowing.any(|it| it.entry(last).zip(state.entry(last)).is_some_and(|(one, other)| one != other));
         let mut first = (1..=last.0).map(LogIndex).zip(&self.committed);
         first.any(|(index, term)| !state.has(index, *term))
             || self.rivals.iter().any(|it| !state.has(it.0, it.1))
@@ -410,8 +376,7 @@ impl Ledger {
 
     /// Reports whether a node runs, is not paused, and has its data.
     pub(super) fn works(&self, id: NodeId) -> bool {
-        self.running(id)
-            .is_some_and(|state| !state.status.paused && !state.status.is_rejoining)
+        self.running(id).is_some_and(|state| !state.status.paused && !state.status.is_rejoining)
     }
 
     /// Reports whether two nodes run, the second one works, and messages pass in both directions.
@@ -433,10 +398,7 @@ impl Ledger {
     pub(super) fn has_followers(&self, id: NodeId) -> bool {
         self.running(id).is_some_and(|leader| {
             self.is_quorum(&leader.status.configuration, |other| {
-                self.reaches(id, other)
-                    && self
-                        .running(other)
-                        .is_some_and(|it| it.status.term <= leader.status.term)
+                self.reaches(id, other) && self.running(other).is_some_and(|it| it.status.term <= leader.status.term)
             })
         })
     }
@@ -444,13 +406,7 @@ impl Ledger {
     pub(super) fn circumstances(&self) -> Circumstances {
         let of = |state: &State| {
             let status = &state.status;
-            (
-                state.boot,
-                status.paused,
-                status.is_rejoining,
-                state.cut.clone(),
-                status.configuration.clone(),
-            )
+            (state.boot, status.paused, status.is_rejoining, state.cut.clone(), status.configuration.clone())
         };
         self.ids.iter().map(|id| self.running(*id).map(of)).collect()
     }

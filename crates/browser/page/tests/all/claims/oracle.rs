@@ -41,24 +41,14 @@ impl Promises {
             self.deposed.clear();
         }
         if let Some(last) = self.unavailable {
-            findings.require(ledger.committed() <= last, "future", &|| {
-                "Unavailable, but it committed".to_owned()
-            });
+            findings.require(ledger.committed() <= last, "future", &|| "Unavailable, but it committed".to_owned());
         }
         for (id, leader) in ledger.leaders() {
             let Status { term, commit_index, .. } = leader.status;
-            let is_kept = self
-                .deposed
-                .iter()
-                .all(|it| (it.0, it.1) != (id, term) || commit_index <= it.2);
+            let is_kept = self.deposed.iter().all(|it| (it.0, it.1) != (id, term) || commit_index <= it.2);
             findings.require(is_kept, "future", &|| format!("Deposed {id} committed {commit_index}"));
-            if let Some((index, _)) = self
-                .never_lost
-                .filter(|(_, said_in)| term > *said_in && !ledger.has_lost_disk)
-            {
-                let has_it = leader
-                    .term_at(index)
-                    .is_some_and(|term| ledger.is_committed(index, term));
+            if let Some((index, _)) = self.never_lost.filter(|(_, said_in)| term > *said_in && !ledger.has_lost_disk) {
+                let has_it = leader.term_at(index).is_some_and(|term| ledger.is_committed(index, term));
                 findings.require(has_it, "future", &|| format!("NeverLost, but {id} lacks entry {index}"));
             }
         }
@@ -105,10 +95,7 @@ pub(super) fn judge(cluster: &Cluster, at: Instant, ledger: &Ledger, promises: &
     oracle.why(at, None);
     let mut seen = Vec::new();
     for node in cluster.nodes() {
-        let known = node
-            .status
-            .as_ref()
-            .map_or(LogIndex::ZERO, |status| status.commit_index);
+        let known = node.status.as_ref().map_or(LogIndex::ZERO, |status| status.commit_index);
         for index in [known, node.last_index()] {
             if let Some(entry) = node.entry(index).filter(|entry| !seen.contains(&(index, entry.term))) {
                 seen.push((index, entry.term));
@@ -130,11 +117,7 @@ pub(super) fn traffic(cluster: &Cluster, at: Instant, running: &[&node::Node], f
         }
     }
     let claim = cluster.flights.at(at);
-    findings.judge(
-        &claim.period,
-        &claim,
-        (claim.messages, claim.heartbeats) == (messages, heartbeats),
-    );
+    findings.judge(&claim.period, &claim, (claim.messages, claim.heartbeats) == (messages, heartbeats));
 }
 
 /// Reports whether a count is that of one of the sets of voters.
@@ -169,10 +152,7 @@ impl<'a> Oracle<'a> {
         let mut states = ledger.ids.iter().flat_map(|id| ledger.states(*id)).peekable();
         let has_numbers = (states.peek().is_none() || states.any(|state| state.status.configuration == *configuration))
             && tallies.len() == sets.len()
-            && tallies
-                .iter()
-                .zip(&sets)
-                .all(|(tally, voters)| is_count(ledger, *tally, voters, |id| ledger.works(id)));
+            && tallies.iter().zip(&sets).all(|(tally, voters)| is_count(ledger, *tally, voters, |id| ledger.works(id)));
         let are_enough = ledger.is_quorum(configuration, |id| ledger.works(id));
         let is_rejoining = |id: &NodeId| ledger.running(*id).is_some_and(|state| state.status.is_rejoining);
         let is_true = match now.claim.condition {
@@ -192,16 +172,10 @@ impl<'a> Oracle<'a> {
             is_true && (has_numbers || now.claim.condition == Condition::NoneHasRun),
         );
         let is_right = match named {
-            Some(id) => {
-                leads(id)
-                    && ledger
-                        .running(id)
-                        .is_some_and(|it| it.status.term == self.cluster.term())
-            }
+            Some(id) => leads(id) && ledger.running(id).is_some_and(|it| it.status.term == self.cluster.term()),
             None => ledger.leaders().all(|(id, _)| !ledger.has_followers(id)),
         };
-        self.findings
-            .require(is_right, "top line", &|| format!("Leader {named:?}"));
+        self.findings.require(is_right, "top line", &|| format!("Leader {named:?}"));
         if now.text.starts_with("unavailable") {
             self.promises.nobody_commits(ledger);
         }
@@ -211,29 +185,18 @@ impl<'a> Oracle<'a> {
         let (shown, truly) = (self.cluster.commit_index(), self.ledger.committed());
         // If the only node that knew of a commit loses the entry, nobody can know.
         let is_true = shown == truly || (shown < truly && self.ledger.witness.is_none());
-        self.findings
-            .require(is_true, "top line", &|| format!("Committed {shown}, truly {truly}"));
+        self.findings.require(is_true, "top line", &|| format!("Committed {shown}, truly {truly}"));
     }
 
     fn ring_foot(&mut self) {
         let ledger = self.ledger;
-        let leads = |id, term| {
-            ledger
-                .leaders()
-                .find(|(it, state)| (*it, state.status.term) == (id, term))
-        };
+        let leads = |id, term| ledger.leaders().find(|(it, state)| (*it, state.status.term) == (id, term));
         if let Some(claim) = second_leader(self.cluster) {
             let is_true = leads(claim.node, claim.term).is_some_and(|(id, state)| {
-                let Status {
-                    commit_index,
-                    last_index,
-                    ..
-                } = state.status;
+                let Status { commit_index, last_index, .. } = state.status;
                 let limit = match claim.outlook {
                     Outlook::SameTerm => {
-                        return claim
-                            .beside
-                            .is_some_and(|other| other != id && leads(other, claim.term).is_some());
+                        return claim.beside.is_some_and(|other| other != id && leads(other, claim.term).is_some());
                     }
                     Outlook::MayBeFollowed => return ledger.has_followers(id),
                     Outlook::Unknown => return !ledger.is_raft(),
@@ -248,11 +211,7 @@ impl<'a> Oracle<'a> {
             self.findings.judge(&claim.outlook, &claim, is_true);
         }
         if let Some((claim, leader)) = behind(self.cluster).zip(self.leader()) {
-            let ends: Vec<u64> = ledger
-                .states(claim.node)
-                .iter()
-                .map(|state| state.status.last_index.0)
-                .collect();
+            let ends: Vec<u64> = ledger.states(claim.node).iter().map(|state| state.status.last_index.0).collect();
             let last = leader.status.last_index.0 - claim.lacks;
             let is_true = (ends.contains(&last) || ends.is_empty() && last == 0)
                 && claim.needs_snapshot == (last < leader.status.snapshot_index.0);
@@ -274,9 +233,7 @@ impl<'a> Oracle<'a> {
             let term = candidate.status.term;
             // Without this rule or with these edits, a candidate counts votes of an earlier term.
             let counts_older = ledger.ever_off.contains(&raft_core::Rule::NewerTermStepsDown)
-                || [Line::StepsDown, Line::CountsVote]
-                    .iter()
-                    .any(|line| ledger.edits.of(*line).is_some());
+                || [Line::StepsDown, Line::CountsVote].iter().any(|line| ledger.edits.of(*line).is_some());
             let is_of_election = |own: Term| own == term || own < term && counts_older;
             let end = |state: &State| (state.term_at(state.status.last_index), state.status.last_index);
             for vote in election::votes(self.cluster, id) {
@@ -285,13 +242,10 @@ impl<'a> Oracle<'a> {
                 let mut has_voted =
                     || history.any(|it| it.voted_for == Some(id) && is_of_election(it.term)) || ledger.is_resumed;
                 let holds = |test: &dyn Fn(Term, Option<NodeId>, &State) -> bool| {
-                    ledger
-                        .states(voter)
-                        .iter()
-                        .any(|state| match state.status.durable_hard_state {
-                            _ if runs => test(state.status.term, state.status.voted_for, state),
-                            on_disk => test(on_disk.term, on_disk.voted_for, state),
-                        })
+                    ledger.states(voter).iter().any(|state| match state.status.durable_hard_state {
+                        _ if runs => test(state.status.term, state.status.voted_for, state),
+                        on_disk => test(on_disk.term, on_disk.voted_for, state),
+                    })
                 };
                 let is_empty = ledger.states(voter).is_empty();
                 let is_true = match vote.why {
@@ -318,8 +272,7 @@ impl<'a> Oracle<'a> {
             let counted = self.cluster.node(id).and_then(election::tally);
             if let Some(tally) = counted.filter(|_| candidate.status.role != Role::PreCandidate) {
                 let is_true = tally.is_enough() == (candidate.status.role == Role::Leader);
-                self.findings
-                    .require(is_true, "votes", &|| format!("{tally:?} of {id}"));
+                self.findings.require(is_true, "votes", &|| format!("{tally:?} of {id}"));
             }
         }
     }
@@ -333,11 +286,7 @@ impl<'a> Oracle<'a> {
             let is_true = match claim {
                 NoQueues::Nowhere => self.ledger.ids.iter().all(|id| lacks(*id)),
                 NoQueues::Unreported => self.ledger.ids.iter().any(|id| !self.ledger.runs(*id)),
-                NoQueues::Unseen => self
-                    .ledger
-                    .ids
-                    .iter()
-                    .any(|id| self.ledger.states(*id).iter().any(is_long)),
+                NoQueues::Unseen => self.ledger.ids.iter().any(|id| self.ledger.states(*id).iter().any(is_long)),
                 NoQueues::NotApplied => states(node.id).any(|has| has),
                 NoQueues::Elsewhere => lacks(node.id) && self.ledger.ids.iter().any(|id| states(*id).any(|has| has)),
             };
@@ -371,9 +320,8 @@ impl<'a> Oracle<'a> {
                 // Without a rule, two entries can have the same index and term.
                 let has_twin = || {
                     let others = ledger.ids.iter().flat_map(|id| ledger.states(*id));
-                    let mut committed = others
-                        .filter(|it| it.status.commit_index >= index)
-                        .filter_map(|it| it.entry(index));
+                    let mut committed =
+                        others.filter(|it| it.status.commit_index >= index).filter_map(|it| it.entry(index));
                     committed.any(|other| other.term == term && Some(other) != node.entry(index))
                 };
                 let is_true = match mark {
@@ -530,9 +478,7 @@ impl<'a> Oracle<'a> {
                 ledger.is_quorum(&leader.status.configuration, |id| knows_of(leader, id, index))
             }
             CommitClaim::Down(nodes) => nodes.iter().all(|id| !ledger.runs(*id)),
-            CommitClaim::Paused(nodes) => nodes
-                .iter()
-                .all(|id| ledger.running(*id).is_some_and(|it| it.status.paused)),
+            CommitClaim::Paused(nodes) => nodes.iter().all(|id| ledger.running(*id).is_some_and(|it| it.status.paused)),
             CommitClaim::Reported(id, _) => !knows_of(leader?, *id, entry?.0),
             CommitClaim::KnownUpTo(id, index) => {
                 knows_of(leader?, *id, *index) && !knows_of(leader?, *id, index.next())
@@ -558,11 +504,7 @@ impl<'a> Oracle<'a> {
             CommitClaim::HasOtherEntry(id, index) => {
                 is_leader(*id) && leader?.term_at(*index).is_some() && ledger.lacks_committed(leader?, *index)
             }
-            CommitClaim::LogEndsEarlier {
-                committed,
-                leader: id,
-                last,
-            } => {
+            CommitClaim::LogEndsEarlier { committed, leader: id, last } => {
                 is_leader(*id)
                     && *last == leader?.status.last_index
                     && last < committed
@@ -570,11 +512,7 @@ impl<'a> Oracle<'a> {
             }
             CommitClaim::StillOn(holders) => {
                 let index = self.cluster.commit_index();
-                let has = |state: &State| {
-                    state
-                        .term_at(index)
-                        .is_some_and(|term| ledger.is_committed(index, term))
-                };
+                let has = |state: &State| state.term_at(index).is_some_and(|term| ledger.is_committed(index, term));
                 ledger.is_violated || holders.iter().all(|id| ledger.states(*id).iter().any(has))
             }
         })

@@ -63,18 +63,13 @@ pub(super) fn gaps(timeline: &EventIndex, end: Instant, ledger: &Ledger, finding
 
 /// Judges what each mark of the timeline says of its node.
 pub(super) fn marks(timeline: &EventIndex, (from, end): (Instant, Instant), ledger: &Ledger, findings: &mut Findings) {
-    for mark in timeline
-        .marks_within(from, end)
-        .filter(|mark| (from..end).contains(&mark.at))
-    {
+    for mark in timeline.marks_within(from, end).filter(|mark| (from..end).contains(&mark.at)) {
         let states = || ledger.truth.during(mark.node, mark.at, mark.at);
         // A node can crash in the instant of its step.
         let is = |test: &dyn Fn(&Status) -> bool| states().any(|state| state.is_none_or(test));
         // The ledger has only the end of each instant, and a node that goes on after a pause takes many steps in one.
         let beside = || {
-            timeline
-                .marks_within(mark.at, mark.at + Duration(1))
-                .filter(|it| (it.node, it.at) == (mark.node, mark.at))
+            timeline.marks_within(mark.at, mark.at + Duration(1)).filter(|it| (it.node, it.at) == (mark.node, mark.at))
         };
         let has = |test: &dyn Fn(MarkKind) -> bool| beside().any(|other| other != mark && test(other.kind));
         let is_true = match mark.kind {
@@ -129,10 +124,7 @@ pub(super) fn judge(
 ) {
     /// Each quorum needs a replay. The last commits of a run come after most of its faults.
     const COMMITS_MAX: usize = 6;
-    let setting = ClockSetting {
-        virtual_now: end,
-        ..ClockSetting::starting_at(0.0)
-    };
+    let setting = ClockSetting { virtual_now: end, ..ClockSetting::starting_at(0.0) };
     let mut recorder = Recorder::new(members.to_vec(), Clock::new(setting));
     for NodeSegment { node, boot, segment } in segments {
         recorder.recording.add_segment(node, boot, segment);
@@ -148,14 +140,9 @@ pub(super) fn judge(
                 findings.judge(obstacle, claim, true);
             }
         }
-        let rivals: BTreeSet<NodeId> = reigns
-            .iter()
-            .filter(|it| it.2 == term && it.1 != winner)
-            .map(|it| it.1)
-            .collect();
-        let are_named = rivals
-            .iter()
-            .all(|id| claims.contains(&ElectionClaim::AlsoWon(*id, term)));
+        let rivals: BTreeSet<NodeId> =
+            reigns.iter().filter(|it| it.2 == term && it.1 != winner).map(|it| it.1).collect();
+        let are_named = rivals.iter().all(|id| claims.contains(&ElectionClaim::AlsoWon(*id, term)));
         findings.require(are_named || claims == [ElectionClaim::TooOld], "election", &|| {
             format!("Rivals {rivals:?} in {claims:?}")
         });
@@ -184,26 +171,19 @@ fn holds(ledger: &Ledger, claim: ElectionClaim, (winner, won): (NodeId, Term)) -
     };
     let is_unseen_refusal = |voter, said| {
         ledger.decisions.iter().any(|(at, id, decision)| {
-            let has_gone_on = || {
-                ledger
-                    .truth
-                    .at(voter, Instant(at.0.saturating_sub(1)))
-                    .is_some_and(|it| it.paused)
-            };
+            let has_gone_on = || ledger.truth.at(voter, Instant(at.0.saturating_sub(1))).is_some_and(|it| it.paused);
             *id == voter && matches!(decision, Event::VoteRefused { reason, .. } if *reason == said) && has_gone_on()
         })
     };
     match claim {
-        ElectionClaim::TooOld => !ledger
-            .decisions
-            .iter()
-            .any(|it| it.1 == winner && it.2 == Event::BecameCandidate { term: won }),
+        ElectionClaim::TooOld => {
+            !ledger.decisions.iter().any(|it| it.1 == winner && it.2 == Event::BecameCandidate { term: won })
+        }
         ElectionClaim::Chosen(leader, chosen) => chosen == winner && hands_over(leader),
         ElectionClaim::AlsoWon(id, term) => id != winner && term == won && was(id, Role::Leader, term),
         ElectionClaim::Stood(id, term, got, needed) => {
-            let had_votes = ever(ledger, id, |it| {
-                (it.role, it.term) == (Role::Candidate, term) && it.votes.len() >= got.into()
-            });
+            let had_votes =
+                ever(ledger, id, |it| (it.role, it.term) == (Role::Candidate, term) && it.votes.len() >= got.into());
             // A node can crash in the very step in which it becomes a candidate.
             let has_crashed = ledger
                 .truth
@@ -217,10 +197,7 @@ fn holds(ledger: &Ledger, claim: ElectionClaim, (winner, won): (NodeId, Term)) -
         ElectionClaim::Voted(voter, candidate, at) => {
             // A node can crash in the very step in which it votes.
             ledger.truth.life(voter).iter().skip(1).any(|(when, status)| {
-                *when == at
-                    && status
-                        .as_ref()
-                        .is_none_or(|it| (it.term, it.voted_for) == (won, Some(candidate)))
+                *when == at && status.as_ref().is_none_or(|it| (it.term, it.voted_for) == (won, Some(candidate)))
             })
         }
         ElectionClaim::Refused(voter, _, reason) if is_unseen_refusal(voter, reason) => true,

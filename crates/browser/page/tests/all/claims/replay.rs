@@ -55,9 +55,7 @@ impl Replay {
                 ClientEvent::Invoked(Operation::Write(ftqueue::Write::CreateQueue { .. })) | ClientEvent::Sent(..) => {}
                 ClientEvent::Invoked(operation) => calls.push((*client, call_name(operation), *at, Instant::NEVER)),
                 ClientEvent::Returned(_) | ClientEvent::Cancelled | ClientEvent::GaveUp => {
-                    let open = calls
-                        .iter_mut()
-                        .filter(|call| call.0 == *client && call.3 == Instant::NEVER);
+                    let open = calls.iter_mut().filter(|call| call.0 == *client && call.3 == Instant::NEVER);
                     open.for_each(|call| call.3 = *at);
                 }
             }
@@ -87,11 +85,7 @@ impl Replay {
         self.ledger.is_violated |= violation.is_some_and(|first| first.at <= at);
         // A recording lacks the last inputs before a crash if they had no effect, such as a cut. Then the truth is unknown.
         let next_of = |id: &NodeId| self.inputs.iter().find(|input| input.1 == *id);
-        if self
-            .nodes
-            .keys()
-            .any(|id| matches!(next_of(id), Some((.., TapeSegment::Ended { .. }))))
-        {
+        if self.nodes.keys().any(|id| matches!(next_of(id), Some((.., TapeSegment::Ended { .. })))) {
             return;
         }
         oracle::judge(model.shown(), at, &self.ledger, &mut self.promises, findings);
@@ -123,8 +117,7 @@ impl Replay {
     ) {
         let at = cluster.moment.as_ref().unwrap().at;
         self.run_until(at, findings);
-        self.ledger
-            .look(at, &Vec::from_iter(self.nodes.values()), self.cuts.as_ref(), &[]);
+        self.ledger.look(at, &Vec::from_iter(self.nodes.values()), self.cuts.as_ref(), &[]);
         findings.place.2 = at;
         let count = |is_ok| self.ended.iter().filter(|it| it.0 <= at && it.1 == is_ok).count();
         self.truth.set_ended_calls([true, false].map(count));
@@ -167,12 +160,7 @@ impl Replay {
         }
         let open = self.calls.iter().filter(|call| call.2 < at && at < call.3);
         // A rollback or a recovery ends the calls before it.
-        let open = open.filter(|call| {
-            !self
-                .beginnings
-                .iter()
-                .any(|from| call.2 < *from && just_before(*from) <= at)
-        });
+        let open = open.filter(|call| !self.beginnings.iter().any(|from| call.2 < *from && just_before(*from) <= at));
         for (_, name, ..) in open.filter(|_| !model.shows_lesson()) {
             let has_ticket = tickets.iter().any(|ticket| ticket.name == *name);
             findings.require(has_ticket, "ticket", &|| format!("Missing for {name}: {tickets:?}"));
@@ -205,11 +193,7 @@ impl Replay {
                 }
                 let node = match origin {
                     Origin::State(state) => Node::load(&state).unwrap(),
-                    Origin::Disk {
-                        config,
-                        files,
-                        durability,
-                    } => {
+                    Origin::Disk { config, files, durability } => {
                         if durability.forgets() {
                             self.ledger.set_disk(at, id, None);
                         }
@@ -232,20 +216,12 @@ impl Replay {
                 for (_, event) in &reported {
                     self.truth.add_event(at, id, event.clone());
                 }
-                let event = |(at, event)| RunEvent {
-                    at,
-                    what: RunEventKind::Reported { node: id, event },
-                };
+                let event = |(at, event)| RunEvent { at, what: RunEventKind::Reported { node: id, event } };
                 events.extend(reported.into_iter().map(event));
             }
             TapeSegment::Ended { .. } => {
                 // The ledger must see the last steps before the node is gone.
-                self.ledger.look(
-                    at,
-                    &Vec::from_iter(self.nodes.values()),
-                    self.cuts.as_ref(),
-                    &std::mem::take(events),
-                );
+                self.ledger.look(at, &Vec::from_iter(self.nodes.values()), self.cuts.as_ref(), &std::mem::take(events));
                 self.truth.add_state(at, id, None);
                 if let Some(node) = self.nodes.remove(&id) {
                     self.ledger.set_disk(at, id, Some(&node.restarted().unwrap()));

@@ -20,10 +20,7 @@ pub(super) struct Screens {
 }
 
 fn whole_log(node: &Node) -> LogPatch {
-    LogPatch {
-        from: node.view().snapshot_index().next(),
-        entries: node.view().log.to_vec(),
-    }
+    LogPatch { from: node.view().snapshot_index().next(), entries: node.view().log.to_vec() }
 }
 
 impl Screens {
@@ -63,9 +60,7 @@ impl Screens {
         for event in events {
             self.timeline.add_event(&event);
             match event.what {
-                RunEventKind::Started {
-                    node, boot, recovery, ..
-                } => {
+                RunEventKind::Started { node, boot, recovery, .. } => {
                     self.make_room(node);
                     self.live.starting(node, boot);
                     self.live.booted(node, Storage::Opfs, recovery);
@@ -96,8 +91,7 @@ impl Screens {
             if is_new {
                 let cut = cuts.map_or_else(|| node.cut_outbound(), |cuts| cuts.cut_from(id, at));
                 follow_rules(&mut self.live, node);
-                self.live
-                    .set(id, |known| (known.paused, known.cut) = (node.is_paused(), cut));
+                self.live.set(id, |known| (known.paused, known.cut) = (node.is_paused(), cut));
             }
         }
     }
@@ -134,11 +128,7 @@ impl Screens {
             };
         }
         let mut past = self.shown(at, nodes);
-        if let Some(node) = running
-            .first()
-            .copied()
-            .or_else(|| self.disks.values().flatten().next())
-        {
+        if let Some(node) = running.first().copied().or_else(|| self.disks.values().flatten().next()) {
             follow_rules(&mut past, node);
         }
         past

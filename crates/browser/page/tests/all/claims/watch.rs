@@ -72,10 +72,7 @@ pub(super) fn script(
 /// Checks a scenario up to the end of its faults.
 pub(super) fn scenario(name: &str, scenario: &Scenario, findings: &mut Findings) {
     let members = (1..=scenario.settings.nodes).map(NodeId).collect();
-    let (mut watch, end) = (
-        Watch::new(name, members, findings),
-        Instant(scenario.settings.duration.0),
-    );
+    let (mut watch, end) = (Watch::new(name, members, findings), Instant(scenario.settings.duration.0));
     let mut world = World::watched(scenario).unwrap();
     world.record_inputs();
     let mut cuts = ScenarioCuts::new(scenario);
@@ -108,10 +105,7 @@ impl<'a> Watch<'a> {
     /// Checks that the recorder calls a link of a scenario cut exactly if the simulated network does.
     fn compare_fates(&mut self, cuts: &ScenarioCuts, events: &[RunEvent]) {
         for RunEvent { at, what } in events {
-            if let RunEventKind::Reported {
-                node,
-                event: NodeEvent::Sent { to, fate, .. },
-            } = what
+            if let RunEventKind::Reported { node, event: NodeEvent::Sent { to, fate, .. } } = what
                 && *fate != Fate::Lost
             {
                 let agrees = |at| cuts.cut_from(*node, at).contains(to) == (*fate == Fate::Cut);

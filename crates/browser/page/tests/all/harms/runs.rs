@@ -55,20 +55,13 @@ impl Review {
                 // An episode tells a wrong step once, however often its node repeats it.
                 Claim::Found(Finding::WrongStep { check, .. }) if it.at < *at => {
                     let is_repeated = matches!(finding, Finding::WrongStep { check: own, .. } if own == check);
-                    is_repeated
-                        && !told
-                            .episodes
-                            .iter()
-                            .any(|episode| it.at < episode.began && episode.began <= *at)
+                    is_repeated && !told.episodes.iter().any(|episode| it.at < episode.began && episode.began <= *at)
                 }
                 Claim::Found(own) => own == finding,
                 other => matches!(other, Claim::Violated { .. }) && it.at == *at,
             };
             let is_due = *at >= first && (*at <= told.until || matches!(finding, Finding::Harm(_)));
-            assert!(
-                !is_due || sentences.iter().any(is_it),
-                "{context}: {finding} is not told"
-            );
+            assert!(!is_due || sentences.iter().any(is_it), "{context}: {finding} is not told");
         }
         for sentence in sentences.into_iter().filter(|it| matches!(it.claim, Claim::Found(_))) {
             if let Claim::Found(Finding::Harm(harm)) = sentence.claim {
@@ -98,13 +91,11 @@ impl Review {
         }
         self.screens += 1;
         let wrong = false_claims(&screen, &tab.recorder.recording);
-        self.wrong
-            .extend(wrong.iter().map(|claim| format!("{context}: {claim}")));
+        self.wrong.extend(wrong.iter().map(|claim| format!("{context}: {claim}")));
     }
 
     fn note_kind(&mut self, claim: &dyn std::fmt::Debug) {
-        self.kinds
-            .extend(format!("{claim:?}").split(' ').next().map(str::to_owned));
+        self.kinds.extend(format!("{claim:?}").split(' ').next().map(str::to_owned));
     }
 
     fn read(&mut self, english: &str) {
@@ -117,11 +108,7 @@ impl Review {
     fn end(self, kinds: &str) {
         println!("{} screens with {:?}", self.screens, self.kinds);
         assert!(self.wrong.is_empty(), "{} claims: {:#?}", self.wrong.len(), self.wrong);
-        assert!(
-            kinds.split(' ').all(|kind| self.kinds.contains(kind)),
-            "{:?}",
-            self.kinds
-        );
+        assert!(kinds.split(' ').all(|kind| self.kinds.contains(kind)), "{:?}", self.kinds);
     }
 }
 
@@ -155,17 +142,7 @@ fn prove(tab: &mut Tab) {
         let before = dare(tab).stands_at;
         play(tab, &[&format!("{} pop 1", leader.0)]);
         if dare(tab).stands_at == before {
-            return assert!(
-                tab.lesson
-                    .task
-                    .as_ref()
-                    .unwrap()
-                    .score
-                    .as_ref()
-                    .unwrap()
-                    .refusal
-                    .is_some()
-            );
+            return assert!(tab.lesson.task.as_ref().unwrap().score.as_ref().unwrap().refusal.is_some());
         }
     }
 }
@@ -189,10 +166,7 @@ fn each_claim_of_a_dare_is_true_after_random_moves() {
         }
         if let Some(harm) = dare(&tab).harm {
             let badge = VerdictClaim::of(&tab.panel.verdict);
-            assert!(
-                matches!(badge, VerdictClaim::Harm(..)),
-                "seed {seed}: {harm} beside {badge:?}"
-            );
+            assert!(matches!(badge, VerdictClaim::Harm(..)), "seed {seed}: {harm} beside {badge:?}");
             prove(&mut tab);
             review.judge(&mut tab, &format!("seed {seed}, {made:?} and the proof"));
         }
@@ -212,10 +186,7 @@ fn each_claim_of_a_dare_with_an_edit_is_true_after_random_moves() {
             let planned = (dice.below(4) >= chance).then(|| plan.next()).flatten();
             made.push(planned.map_or_else(|| random_move(&mut dice, nodes.into()), str::to_owned));
             play(&mut tab, &[made.last().unwrap()]);
-            let (context, badge) = (
-                format!("seed {seed}, {edit}, {made:?}"),
-                VerdictClaim::of(&tab.panel.verdict),
-            );
+            let (context, badge) = (format!("seed {seed}, {edit}, {made:?}"), VerdictClaim::of(&tab.panel.verdict));
             assert_eq!(dare(&tab).shows_win(), tab.lesson.bookmark.best.is_some(), "{context}");
             // In a dare for harm, the verdict's harm and the win come together.
             let has_harm = matches!(badge, VerdictClaim::Harm(..));
@@ -233,10 +204,7 @@ fn pops_prove_each_win_and_are_no_moves() {
         assert!(play(&mut tab, &Vec::from_iter(moves.split(", "))).is_some(), "{name}");
         let (bookmark, won) = (tab.lesson.bookmark.clone(), dare(&tab));
         prove(&mut tab);
-        assert_eq!(
-            (won.has_popped, dare(&tab).has_popped),
-            (false, won.harm.and_then(Harm::leader).is_some())
-        );
+        assert_eq!((won.has_popped, dare(&tab).has_popped), (false, won.harm.and_then(Harm::leader).is_some()));
         let told = text(&story(&mut tab));
         let proof = dare(&tab).harm.unwrap();
         // The last dare begins with its item.
@@ -245,10 +213,7 @@ fn pops_prove_each_win_and_are_no_moves() {
             matches!(proof, Harm::Skipped { item, .. } | Harm::Twice { item, .. } if item == pushed),
             "{name}: {proof}"
         );
-        assert!(
-            told.contains("Wrong step: ") || rule == Rule::DeduplicateInMachine,
-            "{told}"
-        );
+        assert!(told.contains("Wrong step: ") || rule == Rule::DeduplicateInMachine, "{told}");
         assert!(told.contains(&proof.to_string()), "{told}");
         assert_eq!(tab.lesson.bookmark, bookmark, "{name}");
         while dare(&tab).stands_at > won.stands_at {
@@ -280,11 +245,7 @@ fn a_confirmed_item_never_leaves_the_queue_in_silence() {
             let queue = queues(tab.cluster()).first();
             let is_shown = queue.is_some_and(|queue| queue.items.contains(&7));
             let is_marked = missing_items(&told.journal, at, queue).contains(&7);
-            assert_eq!(
-                is_marked,
-                dare(&tab).confirmed == Some(7) && !is_shown,
-                "{name}: {line}"
-            );
+            assert_eq!(is_marked, dare(&tab).confirmed == Some(7) && !is_shown, "{name}: {line}");
         }
     }
 }
@@ -294,10 +255,7 @@ fn a_stale_read_gets_its_sentence() {
     let mut tab = told_lessons::open("251-bug-etcd-stale-leader");
     learn(&mut tab, LearnRequest::Go(1));
     let told = text(&story(&mut tab));
-    assert!(
-        told.contains("The answer is size 1, but the confirmed calls leave at least 2."),
-        "{told}"
-    );
+    assert!(told.contains("The answer is size 1, but the confirmed calls leave at least 2."), "{told}");
     let mut review = Review::new();
     review.judge(&mut tab, "the stale read");
     review.end("WrongSize");

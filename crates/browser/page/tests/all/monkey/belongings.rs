@@ -31,11 +31,7 @@ fn notices(page: &Page) -> String {
 }
 
 fn is_live_run_ablated(page: &Page) -> bool {
-    page.model
-        .panel()
-        .runs
-        .iter()
-        .any(|run| run.id == LIVE && run.is_ablated)
+    page.model.panel().runs.iter().any(|run| run.id == LIVE && run.is_ablated)
 }
 
 #[test]
@@ -74,15 +70,8 @@ fn no_real_cluster_continues_a_run_that_has_lacked_a_rule() {
         page.wait_for_recorder();
         page.send(Request::Confirm(ConfirmableAction::GoLive));
         page.wait(2_000.0);
-        assert_eq!(
-            (page.model.home().epoch, page.model.live().rules),
-            (epoch, Rules::default())
-        );
-        assert!(
-            notices(&page).contains("no real cluster can continue it"),
-            "{}",
-            notices(&page)
-        );
+        assert_eq!((page.model.home().epoch, page.model.live().rules), (epoch, Rules::default()));
+        assert!(notices(&page).contains("no real cluster can continue it"), "{}", notices(&page));
     }
 }
 
@@ -172,10 +161,7 @@ fn undo_brings_replaced_logs_back_after_a_reload() {
         page.send(replace("3".to_owned()));
         page.send(LogsCommand::Type("3 4".to_owned()));
         page.reload();
-        page.send(LogsCommand::Begin {
-            text: page.site.typed_logs.clone(),
-            earlier: page.site.earlier_logs.clone(),
-        });
+        page.send(LogsCommand::Begin { text: page.site.typed_logs.clone(), earlier: page.site.earlier_logs.clone() });
         assert_eq!(page.model.logs_setup().text, "3 4");
         page.send(LogsCommand::Undo);
         assert_eq!(page.model.logs_setup().text, "1 2");
@@ -196,10 +182,7 @@ fn find_out(page: &mut Page, body: &str) {
 fn show_run_of_logs(page: &mut Page, wanted: LogsRun) -> RunId {
     let ticket = page.ticket();
     let before = page.model.shown_run();
-    page.send(Command::Ask(
-        ticket,
-        Question::RunLogs("1 2\n1 2\n1".to_owned(), wanted),
-    ));
+    page.send(Command::Ask(ticket, Question::RunLogs("1 2\n1 2\n1".to_owned(), wanted)));
     page.wait_for_recorder();
     assert_ne!(page.model.shown_run(), before, "{:?}", page.replies[&ticket]);
     page.model.shown_run()

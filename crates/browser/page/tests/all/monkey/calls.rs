@@ -32,19 +32,12 @@ impl Calls {
         if !is_call {
             self.last_on_this_side = None;
         }
-        self.has_wiped |= matches!(
-            command,
-            Command::Act(UserAction::Wipe(_)) | Command::Follow(Suggestion::Wipe(_))
-        );
+        self.has_wiped |= matches!(command, Command::Act(UserAction::Wipe(_)) | Command::Follow(Suggestion::Wipe(_)));
     }
 
     /// Returns what remains of it after a reload.
     pub(super) fn after_reload(&self) -> Calls {
-        Calls {
-            pushed: self.pushed,
-            has_wiped: self.has_wiped,
-            ..Calls::default()
-        }
+        Calls { pushed: self.pushed, has_wiped: self.has_wiped, ..Calls::default() }
     }
 }
 
@@ -54,22 +47,13 @@ impl Monkey {
         self.calls.pushed += 1;
         let item = FIRST_ITEM + self.calls.pushed;
         let is_whole_line = self.page.model.shown_queue().is_some() && item % 3 == 0;
-        let line = if is_whole_line {
-            format!("push 1 {item}")
-        } else {
-            item.to_string()
-        };
+        let line = if is_whole_line { format!("push 1 {item}") } else { item.to_string() };
         let goal = self.act(Command::Enter(vec![line]));
         if !self.page.model.shows_past() {
             let has_one_side = self.page.model.live().sides().is_empty();
-            let earlier = if has_one_side {
-                self.calls.live_items.clone()
-            } else {
-                Vec::from_iter(self.calls.last_on_this_side)
-            };
-            self.calls
-                .ordered
-                .extend(earlier.into_iter().map(|earlier| (earlier, item)));
+            let earlier =
+                if has_one_side { self.calls.live_items.clone() } else { Vec::from_iter(self.calls.last_on_this_side) };
+            self.calls.ordered.extend(earlier.into_iter().map(|earlier| (earlier, item)));
             self.calls.live_items.push(item);
             self.calls.last_on_this_side = Some(item);
         }
@@ -81,10 +65,7 @@ impl Monkey {
         let events = &self.page.client_events;
         let pushes = |item: i64| move |(.., event): &(Instant, u16, ClientEvent)| matches!(event, ClientEvent::Invoked(Operation::Write(Write::Push { item: own, .. })) if *own == item);
         for &item in &self.calls.live_items {
-            assert!(
-                events.iter().filter(|event| pushes(item)(event)).count() <= 1,
-                "{item} is pushed twice"
-            );
+            assert!(events.iter().filter(|event| pushes(item)(event)).count() <= 1, "{item} is pushed twice");
         }
         // The recorder checks that the answers fit one queue. So a push that begins after another has ended takes effect after it.
         for &(first, second) in &self.calls.ordered {
@@ -108,9 +89,7 @@ impl Monkey {
 
     /// Checks a page whose clients are idle.
     pub(super) fn check_calls(&mut self) {
-        self.page.wait_until("a reply to each script", |page| {
-            page.replies.values().all(|replies| !replies.is_empty())
-        });
+        self.page.wait_until("a reply to each script", |page| page.replies.values().all(|replies| !replies.is_empty()));
         self.page.wait(100.0);
         for (ticket, replies) in &self.page.replies {
             let is_last = |reply: &&Reply| !matches!(reply, Reply::Recorder(Answer::Part(_)));
@@ -118,11 +97,7 @@ impl Monkey {
         }
         let open = self.page.lines.iter().find(|line| line.outcome.is_none());
         assert_eq!(open, None, "the console lists a call without a result");
-        assert_eq!(
-            self.page.model.viewpoint().tickets,
-            [],
-            "a call has ended, but its ticket stays"
-        );
+        assert_eq!(self.page.model.viewpoint().tickets, [], "a call has ended, but its ticket stays");
         let mut busy = Vec::new();
         for (at, client, event) in &self.page.client_events {
             let is_begin = matches!(event, ClientEvent::Invoked(_));

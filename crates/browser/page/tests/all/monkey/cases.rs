@@ -37,9 +37,7 @@ fn a_split_vote_is_one_episode_and_leaves_the_extensions_as_they_were() {
         assert_eq!(page.model.options().features, features, "seed {seed}");
         let episodes = page.model.shown_story().episodes();
         let own = episodes.iter().filter(|episode| !episode.heading.is_empty());
-        let [_, split] = Vec::from_iter(own)[..] else {
-            panic!("seed {seed}: {episodes:#?}")
-        };
+        let [_, split] = Vec::from_iter(own)[..] else { panic!("seed {seed}: {episodes:#?}") };
         let told = Vec::from_iter(split.sentences.iter().map(|told| told.claim.to_string())).join(" ");
         assert!(split.heading.starts_with("You fired the timer"), "{}", split.heading);
         assert!(told.contains("had no winner"), "seed {seed}: {told}");
@@ -121,9 +119,7 @@ fn a_change_that_is_cancelled_before_a_leader_has_it_gets_its_ending() {
         assert_ne!(page.model.live().configuration().standing(id), goal, "seed {seed}");
 
         let live = lines(page.model.live_story());
-        let ending = live
-            .iter()
-            .position(|line| line.starts_with("The change is cancelled."));
+        let ending = live.iter().position(|line| line.starts_with("The change is cancelled."));
         let ending = ending.unwrap_or_else(|| panic!("seed {seed}: {live:#?}"));
         let is_awaited = |line: &String| line.contains("not finished");
         assert!(!live[ending..].iter().any(is_awaited), "seed {seed}: {live:#?}");
@@ -195,12 +191,7 @@ fn damaged_files_of_the_saved_visit_stay_until_the_person_deletes_them() {
     }
 
     reload(&mut page);
-    let question = page
-        .model
-        .panel()
-        .confirmation
-        .clone()
-        .expect("the page offers to delete them");
+    let question = page.model.panel().confirmation.clone().expect("the page offers to delete them");
     page.send(Request::Confirm(question.action));
     page.wait(2_500.0);
     assert_eq!(page.model.panel().confirmation, None);
@@ -217,10 +208,7 @@ fn damaged_files_of_the_saved_visit_stay_until_the_person_deletes_them() {
 #[test]
 fn the_file_of_a_long_load_tells_the_episodes_of_the_person_before_it() {
     let mut page = at_full_speed(0);
-    let plan = Plan {
-        rate: 5_000,
-        ..page.model.load().plan
-    };
+    let plan = Plan { rate: 5_000, ..page.model.load().plan };
     page.send(Command::Load(LoadCommand::SetPlan(plan)));
     page.send(Command::Load(LoadCommand::StartOrStop));
     page.wait(40_000.0);

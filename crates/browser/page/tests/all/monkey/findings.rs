@@ -33,10 +33,7 @@ fn the_live_story_tells_the_wrong_step_and_the_harm_once_and_in_order() {
         let found = Vec::from_iter(page.model.panel().verdict.findings.iter().map(|(_, finding)| finding));
         // An episode leaves out the repetitions of a wrong step.
         let mut rest = found.iter();
-        assert!(
-            told.iter().all(|told| rest.any(|found| found == told)),
-            "seed {seed}: {told:?} {found:?}"
-        );
+        assert!(told.iter().all(|told| rest.any(|found| found == told)), "seed {seed}: {told:?} {found:?}");
         let is_told = |found: &&Finding| match found {
             Finding::WrongStep { check, .. } => {
                 (told.iter()).any(|told| matches!(told, Finding::WrongStep { check: own, .. } if own == check))
@@ -74,17 +71,9 @@ fn each_click_that_leads_to_a_wrong_step_tells_it() {
         }
         // Two checkers can find such a step, each with its own words. Which is first depends on the order in which inputs arrive.
         let in_short = |lines: Vec<String>| {
-            Vec::from_iter(
-                lines
-                    .iter()
-                    .map(|line| line.split(" commits ").next().unwrap().to_owned()),
-            )
+            Vec::from_iter(lines.iter().map(|line| line.split(" commits ").next().unwrap().to_owned()))
         };
-        assert_eq!(
-            in_short(lines(page.model.live_story())),
-            in_short(story_of_file(&mut page)),
-            "seed {seed}"
-        );
+        assert_eq!(in_short(lines(page.model.live_story())), in_short(story_of_file(&mut page)), "seed {seed}");
     }
 }
 
@@ -99,9 +88,7 @@ fn a_link_calls_no_commit_wrong_whose_copy_was_wiped_before_it_begins() {
         page.wait(1_000.0);
         let (leader, committed) = (page.model.live().leader().unwrap().id, page.model.live().commit_index());
         let followers = Vec::from_iter(page.model.live().members().into_iter().filter(|id| *id != leader));
-        followers[1..]
-            .iter()
-            .for_each(|id| page.send(UserAction::SetPaused(*id, true)));
+        followers[1..].iter().for_each(|id| page.send(UserAction::SetPaused(*id, true)));
         page.send(Command::Push);
         page.wait(50.0);
         page.send(UserAction::Wipe(followers[0]));

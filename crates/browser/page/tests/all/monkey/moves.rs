@@ -17,12 +17,7 @@ use super::side_panels::find_future;
 use super::{Monkey, Seen};
 
 /// Some lessons: one that is read, one with a task for the live cluster, a situation and a challenge.
-const LESSONS: [&str; 4] = [
-    "when-the-leader-fails",
-    "five-copies",
-    "split-vote",
-    "make-it-unavailable",
-];
+const LESSONS: [&str; 4] = ["when-the-leader-fails", "five-copies", "split-vote", "make-it-unavailable"];
 
 /// Declares [`Move`] with the list of all moves, so that none is forgotten.
 macro_rules! moves {
@@ -339,11 +334,7 @@ impl Monkey {
             4 => vec![ScriptCall::Submit(create.to_string())],
             _ => vec![ScriptCall::Submit("qsize 1".to_owned()); if self.page.model.shows_past() { 2 } else { 20 }],
         };
-        let commands = Vec::from_iter(
-            calls
-                .into_iter()
-                .map(|call| Command::Script(self.page.ticket(), call).into()),
-        );
+        let commands = Vec::from_iter(calls.into_iter().map(|call| Command::Script(self.page.ticket(), call).into()));
         self.page.run_task(commands);
         None
     }
@@ -351,11 +342,7 @@ impl Monkey {
     /// Rolls the live cluster back to the shown instant.
     fn roll_back(&mut self) -> Option<()> {
         let model = &self.page.model;
-        let from_live = model
-            .panel()
-            .shown()?
-            .branched_from
-            .is_none_or(|(parent, _)| parent == LIVE);
+        let from_live = model.panel().shown()?.branched_from.is_none_or(|(parent, _)| parent == LIVE);
         let is_own = model.shown_run() == LIVE || (from_live && model.panel().shown()?.name.starts_with("Branch"));
         if !model.shows_past() || model.shows_lesson() || !is_own {
             return None;
@@ -435,9 +422,7 @@ impl Monkey {
         self.page.send(Command::CloseLesson);
         self.page.wait_for_recorder();
         self.page.send(PlayerCommand::ShowPresent);
-        self.page.wait_until("the present", |page| {
-            !page.model.shows_past() && !page.awaits_recorder()
-        });
+        self.page.wait_until("the present", |page| !page.model.shows_past() && !page.awaits_recorder());
         self.page.send(Command::SetTempo(Tempo::Full));
         self.page.send(Command::SetStopped(false));
         // A *Cut* can still wait for its queue.
@@ -459,11 +444,7 @@ impl Monkey {
         while !self.page.model.clients().are_idle() {
             // After wipes, the cluster may rightly wait for a person.
             if self.page.wall_ms - began_ms > 10_000.0 {
-                assert!(
-                    self.calls.has_wiped,
-                    "calls wait in a healthy cluster: {}",
-                    self.describe()
-                );
+                assert!(self.calls.has_wiped, "calls wait in a healthy cluster: {}", self.describe());
                 self.page.send(Command::GiveUp);
             }
             self.frame();

@@ -24,11 +24,7 @@ fn any_change_opens_a_dare_whose_address_brings_it_back_after_a_reload() {
     for seed in 0..sweep::size(1, 20) {
         let page = &mut Monkey::arrive(seed, false).page;
         page.wait_until("the recorder", |page| page.model.panel().is_there);
-        let attempt = |change| Command::TryChange {
-            change,
-            nodes: 3,
-            is_stuck: true,
-        };
+        let attempt = |change| Command::TryChange { change, nodes: 3, is_stuck: true };
         stop_after(page, attempt(ChangeOfRaft::Without(Rule::WaitForFsync)));
         assert_eq!(page.model.name_in_gallery().unwrap(), "lose-an-acknowledged-push");
         let unwritten = stop_after(page, attempt(ChangeOfRaft::Without(Rule::VoteOnce)));
@@ -40,9 +36,7 @@ fn any_change_opens_a_dare_whose_address_brings_it_back_after_a_reload() {
         let won = stop_after(page, Command::Push);
         assert!(won.shows_win() && page.model.live().edits.is_empty(), "seed {seed}");
 
-        let Topic::Linked(link) = page.history.current().topic() else {
-            panic!("the address lacks the dare")
-        };
+        let Topic::Linked(link) = page.history.current().topic() else { panic!("the address lacks the dare") };
         page.reload();
         page.wait_until("the recorder", |page| page.model.panel().is_there);
         assert_eq!(stop_after(page, Command::OpenLessonLink(link)), won, "seed {seed}");

@@ -119,11 +119,7 @@ impl Page {
     /// Opens a page. It fetches its later parts as soon as there is a leader, or after a second.
     pub(super) fn open(site: Site, mut dice: Dice, delays: Delays, browser: Browser) -> Page {
         let wall_ms = 1e6;
-        let home = Home {
-            site: "site".to_owned(),
-            epoch: site.epochs.present,
-            ..Home::default()
-        };
+        let home = Home { site: "site".to_owned(), epoch: site.epochs.present, ..Home::default() };
         let directory = home.directory(site.settings.nodes);
         let stored = site.logs.keys().filter(|(own, _)| Some(own) == directory.as_ref());
         let opening = Opening {
@@ -168,10 +164,7 @@ impl Page {
             held: Vec::new(),
             judged_wall_ms: wall_ms,
         };
-        page.run_task([Input::Start {
-            down: Vec::new(),
-            states: None,
-        }]);
+        page.run_task([Input::Start { down: Vec::new(), states: None }]);
         while page.model.live().leader().is_none() && page.wall_ms < wall_ms + 1_000.0 {
             page.frame(50.0);
         }
@@ -184,13 +177,8 @@ impl Page {
 
     /// Starts the sheet *Rules* as in a tab whose address has these fields.
     pub(super) fn begin_rules(&mut self, fields: &[(&str, &str)]) {
-        let fields = fields
-            .iter()
-            .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
-        self.send(RulesCommand::Begin {
-            stored: self.site.typed_rules.clone(),
-            fields: fields.collect(),
-        });
+        let fields = fields.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
+        self.send(RulesCommand::Begin { stored: self.site.typed_rules.clone(), fields: fields.collect() });
     }
 
     /// Lets the running nodes lack a rule, as a bug in their code would. No control of the page can do this.
@@ -283,16 +271,9 @@ impl Page {
         let end_ms = self.wall_ms + ms;
         loop {
             let arrival_ms = self.on_the_way.keys().next().map(|(us, _)| *us as f64 / 1e3);
-            let turns = self
-                .workers
-                .iter()
-                .filter_map(|(life, worker)| Some((worker.due_wall_ms?, *life)));
+            let turns = self.workers.iter().filter_map(|(life, worker)| Some((worker.due_wall_ms?, *life)));
             let turn = turns.min_by(|one, other| one.0.total_cmp(&other.0));
-            let page_due_ms = if self.inbox.is_empty() {
-                self.deadline_wall_ms
-            } else {
-                Some(self.wall_ms)
-            };
+            let page_due_ms = if self.inbox.is_empty() { self.deadline_wall_ms } else { Some(self.wall_ms) };
             let page_due_ms = page_due_ms.map(|due_ms| due_ms.max(self.stalled_until_ms));
             let due = [arrival_ms, turn.map(|(due_ms, _)| due_ms), page_due_ms];
             let Some(next_ms) = due.into_iter().flatten().reduce(f64::min).filter(|ms| *ms <= end_ms) else {
@@ -338,11 +319,7 @@ impl Page {
                 if let Some(worker) = self.workers.get_mut(&life) {
                     let key = (boot.directory.clone().unwrap(), boot.id);
                     let is_cleared = boot.boot > 1 && !self.site.logs.contains_key(&key);
-                    let durability = if is_cleared {
-                        Durability::Cleared
-                    } else {
-                        Durability::Kept
-                    };
+                    let durability = if is_cleared { Durability::Cleared } else { Durability::Kept };
                     let files = self.site.logs.entry(key).or_default().clone();
                     worker.boot(self.wall_ms, &boot, files, durability);
                     self.run_worker(life);
@@ -428,8 +405,7 @@ impl Page {
         for command in recorder.recording.take_file_commands() {
             self.site.carry_out(command, recorder);
         }
-        self.downloads
-            .extend(test_kit::page::files(&recorder.files.take_parts()));
+        self.downloads.extend(test_kit::page::files(&recorder.files.take_parts()));
         let messages = recorder.recording.take_out();
         if !messages.is_empty() {
             self.answer(Port::FromRecorder, LaterInput::Recorder(messages));
@@ -440,14 +416,7 @@ impl Page {
         for position in 0..self.searchers.len() {
             let worker = &mut self.searchers[position];
             if let (search, report @ Some(_)) = (worker.search, worker.work()) {
-                self.answer(
-                    Port::Searcher(position),
-                    LaterInput::Searched {
-                        search,
-                        position,
-                        report,
-                    },
-                );
+                self.answer(Port::Searcher(position), LaterInput::Searched { search, position, report });
             }
         }
     }
@@ -458,10 +427,7 @@ impl Page {
 
     fn life_of(&self, id: NodeId) -> Life {
         let mut workers = self.workers.iter();
-        *workers
-            .find(|(_, worker)| worker.id == id)
-            .expect("the node has a Worker")
-            .0
+        *workers.find(|(_, worker)| worker.id == id).expect("the node has a Worker").0
     }
 
     fn step(&mut self, input: Input) {
@@ -478,11 +444,7 @@ impl Page {
                 assert!(self.workers.values().all(|worker| worker.id != id), "{id} runs twice");
                 self.lives += 1;
                 self.workers.insert(self.lives, Worker::new(id));
-                let ready = FromNode::Ready {
-                    build: BUILD.to_owned(),
-                    wall_ms: self.wall_ms,
-                    boot: None,
-                };
+                let ready = FromNode::Ready { build: BUILD.to_owned(), wall_ms: self.wall_ms, boot: None };
                 self.post_to_page(self.lives, id, Batch::of(Instant(0), ready), 0);
             }
             Effect::EndWorker(id) => drop(self.workers.remove(&self.life_of(id))),
@@ -493,10 +455,7 @@ impl Page {
                 self.last_arrivals.insert(Port::Tape(life), attached_us.unwrap_or(0));
                 self.post(Port::ToWorker(life), Message::Boot(life, boot));
             }
-            Effect::Connect {
-                nodes: [one, other],
-                sent_at,
-            } => {
+            Effect::Connect { nodes: [one, other], sent_at } => {
                 for (id, peer) in [(one, other), (other, one)] {
                     let (life, port) = (self.life_of(id), self.life_of(peer));
                     let batch = Batch::of(sent_at, ToNode::Connect { peer });

@@ -99,10 +99,7 @@ fn a_challenge_plays_what_an_action_caused_and_returns_to_its_instant() {
         let crash = |id: u8| UserAction::Crash(NodeId(id));
         let (at, first) = (page.model.shown_at(), leader(&page).unwrap());
         page.send(crash(first));
-        assert!(
-            watch(&mut page, leader).into_iter().flatten().any(|id| id != first),
-            "the election is shown"
-        );
+        assert!(watch(&mut page, leader).into_iter().flatten().any(|id| id != first), "the election is shown");
         assert_eq!((page.model.shown_at(), leader(&page)), (at, None), "{tempo:?}");
 
         page.send(crash(first % 5 + 1));
@@ -216,11 +213,7 @@ fn a_routine_that_was_told_twice_takes_one_sentence_and_a_surprise_is_told_in_fu
         }
     }
     let most = |seconds: &[f64]| seconds.iter().copied().fold(0.0, f64::max);
-    println!(
-        "a known push takes at most {} s, a known election {} s",
-        most(&pushes),
-        most(&elections)
-    );
+    println!("a known push takes at most {} s, a known election {} s", most(&pushes), most(&elections));
     assert!(most(&pushes) <= 2.0 && most(&elections) <= 5.0 && !elections.is_empty());
 }
 

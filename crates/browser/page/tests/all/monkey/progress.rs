@@ -62,12 +62,7 @@ pub(super) struct Progress {
 
 impl Progress {
     pub(super) fn of(page: &Page) -> Progress {
-        Progress {
-            position: position(&page.model),
-            moved_wall_ms: page.wall_ms,
-            has_gone_on: false,
-            goal: None,
-        }
+        Progress { position: position(&page.model), moved_wall_ms: page.wall_ms, has_gone_on: false, goal: None }
     }
 }
 

@@ -98,10 +98,7 @@ fn own_runs(model: &Model) -> Vec<String> {
     let branches = runs.clone().filter(|run| run.name.starts_with("Branch"));
     let notes = runs.flat_map(|run| &run.notes).map(|(_, note)| note.clone());
     let own_notes = notes.filter(|note| note.starts_with("note"));
-    (branches
-        .map(|run| format!("{}: {:?}", run.name, run.acts))
-        .chain(own_notes))
-    .collect()
+    (branches.map(|run| format!("{}: {:?}", run.name, run.acts)).chain(own_notes)).collect()
 }
 
 impl Monkey {
@@ -118,10 +115,7 @@ impl Monkey {
         let model = &self.page.model;
         if model.home().epoch != self.expected.epoch {
             // A rollback restores the extensions and the story of its instant.
-            self.expected = Expected {
-                settings: self.expected.settings,
-                ..Expected::of(&self.page)
-            };
+            self.expected = Expected { settings: self.expected.settings, ..Expected::of(&self.page) };
         }
         assert_eq!(self.page.site.settings, self.expected.settings);
         if model.lesson().as_ref().is_some_and(|view| view.is_live) {
@@ -163,16 +157,8 @@ impl Monkey {
         let Some((at, _, command)) = self.expected.untold.take_if(is_due) else {
             return;
         };
-        let is_told = self
-            .expected
-            .own_episodes
-            .last()
-            .is_some_and(|began| *began >= just_before(at));
-        assert!(
-            is_told || !self.page.model.notices().is_empty(),
-            "no episode tells {command:?}: {}",
-            self.describe()
-        );
+        let is_told = self.expected.own_episodes.last().is_some_and(|began| *began >= just_before(at));
+        assert!(is_told || !self.page.model.notices().is_empty(), "no episode tells {command:?}: {}", self.describe());
     }
 
     /// What belongs to a dare is shown only with its run, and it takes no more moves than it allows.
@@ -181,10 +167,7 @@ impl Monkey {
         if let Some(dare) = model.dare_at_stop() {
             let view = model.lesson().as_ref().unwrap();
             assert!(self.moves_of_dare() <= dare.moves_max as usize, "{}", self.describe());
-            assert_eq!(
-                dare.rule().and_then(page_protocol::dare_without),
-                Some(view.name.as_str())
-            );
+            assert_eq!(dare.rule().and_then(page_protocol::dare_without), Some(view.name.as_str()));
             assert!(
                 !self.is_answered() || model.shown().rules.ablated() == dare.rule().as_slice(),
                 "{}",
@@ -210,10 +193,7 @@ impl Monkey {
 
     /// One click is one move of a dare, however many actions it has. Or a notice says why it is none.
     pub(super) fn check_move_in_dare(&mut self, command: &Command, before: usize) {
-        if !matches!(
-            command,
-            Command::CutOrRepair | Command::CrashOrStart(_) | Command::StartAll
-        ) {
+        if !matches!(command, Command::CutOrRepair | Command::CrashOrStart(_) | Command::StartAll) {
             return;
         }
         for notice in self.page.model.notices().clone() {
@@ -223,10 +203,7 @@ impl Monkey {
         self.page.wait(500.0);
         let is_refused = !self.page.model.notices().is_empty();
         let moves = self.moves_of_dare();
-        assert!(
-            moves == before + 1 || (is_refused && moves == before),
-            "{command:?}: {before}, then {moves} moves"
-        );
+        assert!(moves == before + 1 || (is_refused && moves == before), "{command:?}: {before}, then {moves} moves");
         self.seen.extend((!is_refused).then_some(Seen::MoveInDare));
     }
 
@@ -264,14 +241,10 @@ impl Monkey {
             return None;
         }
         self.page.send(WhyCommand::AskAboutSentence);
-        self.page
-            .wait_until("the answer", |page| !page.model.why().unwrap().is_waiting);
+        self.page.wait_until("the answer", |page| !page.model.why().unwrap().is_waiting);
         let answer = Arc::clone(&self.page.model.why().unwrap().answer);
         assert_eq!(answer.sentence.as_ref(), Some(&sentence));
-        assert!(
-            answer.refusal.is_empty() || answer.refusal.starts_with("No node has decided"),
-            "{answer:?}"
-        );
+        assert!(answer.refusal.is_empty() || answer.refusal.starts_with("No node has decided"), "{answer:?}");
         let (rules, explanation) = (answer.rules.clone(), answer.explanation.clone());
         if let Err(why) = check_answer(&sentence, &WhyCard { rules, explanation }) {
             panic!("{why}");
@@ -292,13 +265,9 @@ impl Monkey {
         self.page.send(WhyCommand::Visit(position));
         self.page.wait_for_recorder();
         let why = self.page.model.why().unwrap();
-        assert_eq!(
-            (why.visited, why.is_waiting, &why.answer),
-            (Some(position), false, &answer)
-        );
+        assert_eq!((why.visited, why.is_waiting, &why.answer), (Some(position), false, &answer));
         self.page.send(Command::CloseWhy { returns: true });
-        self.page
-            .wait_until("the instant of the question", |page| place(page) == before);
+        self.page.wait_until("the instant of the question", |page| place(page) == before);
         assert!(self.page.model.lit_message().is_none());
         self.seen.insert(Seen::ReturnFromCause);
     }
@@ -337,25 +306,11 @@ impl Monkey {
     /// The nodes of a page at rest have the cuts and the extensions that the page shows.
     pub(super) fn check_nodes_are_as_shown(&self) {
         let (model, live) = (&self.page.model, self.page.model.live());
-        for (node, _) in self
-            .page
-            .recording()
-            .true_nodes(model.now())
-            .iter()
-            .filter(|(_, runs)| *runs)
-        {
+        for (node, _) in self.page.recording().true_nodes(model.now()).iter().filter(|(_, runs)| *runs) {
             let id = node.view().id;
             if let Some(shown) = live.node(id).filter(|shown| shown.is_up()) {
-                let cut = Vec::from_iter(
-                    node.cut_outbound()
-                        .into_iter()
-                        .filter(|peer| live.node(*peer).is_some()),
-                );
-                assert_eq!(
-                    (&cut, node.options().features),
-                    (&shown.cut, live.options.features),
-                    "{id}"
-                );
+                let cut = Vec::from_iter(node.cut_outbound().into_iter().filter(|peer| live.node(*peer).is_some()));
+                assert_eq!((&cut, node.options().features), (&shown.cut, live.options.features), "{id}");
             }
         }
     }
@@ -405,10 +360,7 @@ impl Monkey {
         });
         let model = &self.page.model;
         let (runs, tempo, committed) = (own_runs(model), model.tempo(), model.live().commit_index());
-        let lesson = model
-            .lesson()
-            .clone()
-            .filter(|view| !view.dare().is_some_and(|dare| dare.is_solution));
+        let lesson = model.lesson().clone().filter(|view| !view.dare().is_some_and(|dare| dare.is_solution));
 
         self.page.reload();
         self.page.wait_until("the recorder", |page| page.model.panel().is_there);
@@ -417,22 +369,12 @@ impl Monkey {
         let restored = own_runs(model);
         let missing = Vec::from_iter(runs.iter().filter(|run| !restored.contains(run)));
         assert!(missing.is_empty(), "{missing:?} are lost: {:?}", model.notices());
-        let mut branches = model
-            .panel()
-            .runs
-            .iter()
-            .filter(|run| run.id != LIVE)
-            .filter_map(|run| run.branched_from);
-        assert!(
-            branches.all(|(parent, _)| parent != LIVE),
-            "the new live run has no branches yet"
-        );
+        let mut branches = model.panel().runs.iter().filter(|run| run.id != LIVE).filter_map(|run| run.branched_from);
+        assert!(branches.all(|(parent, _)| parent != LIVE), "the new live run has no branches yet");
         self.seen.extend((!runs.is_empty()).then_some(Seen::RestoredRuns));
         assert_eq!((model.settings(), model.tempo()), (self.expected.settings, tempo));
         if !self.calls.has_wiped {
-            self.page.wait_until("the committed entries", |page| {
-                page.model.live().commit_index() >= committed
-            });
+            self.page.wait_until("the committed entries", |page| page.model.live().commit_index() >= committed);
         }
         if let Some(before) = lesson {
             let (name, now) = (&before.name, self.page.site.bookmark(&before.name));

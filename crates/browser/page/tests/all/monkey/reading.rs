@@ -55,25 +55,19 @@ impl Setting {
 
 impl Monkey {
     fn enter(&mut self, setting: Setting) {
-        self.page.wait_until("a leader", |page| {
-            page.model.live().leader().is_some() && page.model.panel().is_there
-        });
+        self.page.wait_until("a leader", |page| page.model.live().leader().is_some() && page.model.panel().is_there);
         self.page.send(Command::SetTempo(Tempo::Full));
         match setting {
             Setting::Dare(rule) => {
                 self.page.send(Command::OpenDare(rule));
-                self.page.wait_until("the dare", |page| {
-                    page.model.dare_at_stop().is_some() && !page.awaits_recorder()
-                });
+                self.page.wait_until("the dare", |page| page.model.dare_at_stop().is_some() && !page.awaits_recorder());
                 return;
             }
             Setting::Without(rule) => self.page.send(UserAction::SetRules(Rules::without(rule))),
             Setting::Raft => {}
         }
         if self.dice().below(2) == 0 {
-            self.page.send(UserAction::SetFeatures(
-                Features::NONE.with(Feature::ChangeMembers, true),
-            ));
+            self.page.send(UserAction::SetFeatures(Features::NONE.with(Feature::ChangeMembers, true)));
         }
     }
 
@@ -133,10 +127,7 @@ impl Monkey {
     fn read_story(&mut self, findings: &mut Findings) {
         let mut places = Vec::new();
         for episode in self.page.model.shown_story().episodes() {
-            let place = |told| Place {
-                episode: episode.number,
-                told,
-            };
+            let place = |told| Place { episode: episode.number, told };
             places.extend((1..).zip(&episode.sentences).map(|(told, it)| (it.at, place(told))));
         }
         places.sort_by_key(|(at, _)| *at);
@@ -146,12 +137,7 @@ impl Monkey {
             self.page.go_to(place);
             if self.is_printing {
                 let (model, sentence) = (&self.page.model, self.page.model.shown_sentence().unwrap());
-                println!(
-                    "{} {} [{}]",
-                    model.shown_at(),
-                    sentence.claim,
-                    story::headline(model.shown())
-                );
+                println!("{} {} [{}]", model.shown_at(), sentence.claim, story::headline(model.shown()));
             }
             replay.judge(&self.page.model, findings);
             let claim = self.page.model.shown_sentence().unwrap().claim;
@@ -204,15 +190,7 @@ fn read_visits(half: u64) {
         let has_ended = std::panic::catch_unwind(visit).is_ok();
         findings.require(has_ended, "visit", &|| "Panic".to_owned());
     }
-    let expected = [
-        "Both",
-        "OneWay",
-        "Marks",
-        "Unheard",
-        "NoMajority",
-        "FewVoters",
-        "Listens",
-    ];
+    let expected = ["Both", "OneWay", "Marks", "Unheard", "NoMajority", "FewVoters", "Listens"];
     findings.conclude(if count < 400 { &[] } else { &expected });
 }
 

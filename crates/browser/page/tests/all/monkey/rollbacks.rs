@@ -224,9 +224,7 @@ fn a_rollback_to_a_branch_that_has_crashed_its_leader_is_no_violation() {
     page.send(Command::Push);
     page.wait(1_000.0);
     let mut sentences = page.model.live_story().episodes().last().unwrap().sentences.iter();
-    let commit = sentences
-        .find(|told| matches!(told.claim, Claim::Committed { .. }))
-        .unwrap();
+    let commit = sentences.find(|told| matches!(told.claim, Claim::Committed { .. })).unwrap();
     let (at, leader) = (commit.at, page.model.live().leader().unwrap().id);
     look_at(&mut page, at);
     page.send(Command::CrashOrStart(leader));

@@ -31,19 +31,15 @@ fn wait_for_run(page: &mut Page) {
 fn an_unsafe_edit_plays_its_run_from_the_beginning_and_is_searched_and_listed_once() {
     let mut page = Page::calm(0, 5);
     page.send(Command::SetTempo(Tempo::Reading));
-    for (expected, comparison) in [
-        (VerdictKind::Stuck, "You expected a stall."),
-        (VerdictKind::Unsafe, "You expected that."),
-    ] {
+    for (expected, comparison) in
+        [(VerdictKind::Stuck, "You expected a stall."), (VerdictKind::Unsafe, "You expected that.")]
+    {
         change(&mut page, Line::CopiesNeeded, "1");
         page.send(RulesCommand::Predict(Some(expected)));
         page.send(RulesCommand::FindOut);
         assert_eq!(page.searchers.len(), usize::from(expected == VerdictKind::Stuck));
         wait_for_run(&mut page);
-        assert_eq!(
-            (trial(&page).headline(), trial(&page).comparison()),
-            ("Unsafe.", comparison)
-        );
+        assert_eq!((trial(&page).headline(), trial(&page).comparison()), ("Unsafe.", comparison));
         page.wait_until("the replay", |page| page.model.slowed().is_some());
         let first = page.model.shown_story().episodes()[0].number;
         assert_eq!(page.model.shown_place().unwrap().episode, first);
@@ -80,9 +76,7 @@ fn harm_replaces_a_stall_on_the_stage_however_late_the_recorder_opens_that() {
         page.send(RulesCommand::FindOut);
         page.wait_until("the stall", |page| trial(page).headline() == "Stuck.");
         page.wait(watched_ms);
-        page.searchers[0]
-            .verdict
-            .push_back(ExhaustiveReport::Judged(harm.clone()));
+        page.searchers[0].verdict.push_back(ExhaustiveReport::Judged(harm.clone()));
         page.wait_until("the run with the harm", |page| {
             (page.model.panel().shown()).is_some_and(|run| run.name.starts_with("Unsafe"))
         });
@@ -146,24 +140,15 @@ fn an_unfolded_line_leads_to_its_uses() {
     let mut page = Page::calm(0, 3);
     page.send(RulesCommand::Unfold(Some(Row::Line(Line::VotesNeeded))));
     page.send(Request::Uses(UsesRequest::Visit { later: false }));
-    let last_use = |page: &Page| {
-        page.model
-            .panel()
-            .uses
-            .clone()
-            .filter(|it| it.position == Some(it.count))
-    };
+    let last_use = |page: &Page| page.model.panel().uses.clone().filter(|it| it.position == Some(it.count));
     page.wait_until("the last use", |page| last_use(page).is_some());
     assert!(page.model.shows_past() && page.model.side_tab() == SideTab::Rules);
 }
 
 #[test]
 fn no_order_of_clicks_leaves_a_worker_without_its_search_or_an_edit_in_the_live_cluster() {
-    const CHANGES: [(Line, &str); 3] = [
-        (Line::CopiesNeeded, "1"),
-        (Line::CopiesNeeded, "1 +"),
-        (Line::VotesNeeded, "1"),
-    ];
+    const CHANGES: [(Line, &str); 3] =
+        [(Line::CopiesNeeded, "1"), (Line::CopiesNeeded, "1 +"), (Line::VotesNeeded, "1")];
     for seed in 0..sweep::size(2, 40) {
         let mut page = Page::calm(seed, 3);
         page.delays.recorder_ms = 100;
@@ -197,9 +182,6 @@ fn a_mistake_in_the_address_gets_a_notice_and_no_other_edit_is_searched() {
         let mut page = Page::calm(0, 1);
         page.send(RulesCommand::Type(Line::VotesNeeded, "1".to_owned()));
         page.begin_rules(&[("verdict", change)]);
-        assert!(
-            page.searchers.is_empty() && !page.model.notices().is_empty(),
-            "{change}"
-        );
+        assert!(page.searchers.is_empty() && !page.model.notices().is_empty(), "{change}");
     }
 }

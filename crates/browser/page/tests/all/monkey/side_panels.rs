@@ -42,9 +42,7 @@ fn each_search_ends_the_one_before_and_leaves_no_worker() {
         let mut page = after_an_election(seed);
         page.delays.recorder_ms = 100;
         page.send(Command::ShowTab(SideTab::WhatIf));
-        page.wait_until("an outcome", |page| {
-            !page.model.searches().decision.offered.all.is_empty()
-        });
+        page.wait_until("an outcome", |page| !page.model.searches().decision.offered.all.is_empty());
         let outcome = page.model.searches().decision.offered.all[0].clone();
         for _ in 0..12 {
             let command = match page.dice.below(7) {
@@ -66,19 +64,13 @@ fn each_search_ends_the_one_before_and_leaves_no_worker() {
             page.wait(ms as f64);
             let searches = page.model.searches();
             let unfinished = searches.futures.all.iter().filter(|it| it.outcome.is_none());
-            assert!(
-                unfinished.count() <= usize::from(searches.finds_future()),
-                "seed {seed}"
-            );
+            assert!(unfinished.count() <= usize::from(searches.finds_future()), "seed {seed}");
             assert!(page.searchers.is_empty() || searches.finds_future() || searches.finds_decision());
         }
         page.send(find_future("no node leads for 100 ms"));
         page.wait_until("the end of the search", |page| !page.model.searches().finds_future());
         let outcome = &page.model.searches().futures.all[0].outcome;
-        assert!(
-            matches!(outcome, Some(FutureOutcome::Found(_))),
-            "seed {seed}: {outcome:?}"
-        );
+        assert!(matches!(outcome, Some(FutureOutcome::Found(_))), "seed {seed}: {outcome:?}");
         assert!(page.searchers.is_empty());
         let trial = page.model.searches().rules.trial.as_ref();
         assert!(trial.is_none_or(|it| it.search == Search::Stopped), "seed {seed}");
@@ -93,10 +85,7 @@ fn quick_clicks_on_given_logs_build_on_each_other_and_can_be_undone() {
         let nodes = &page.model.logs_setup().report.as_ref().unwrap().given.nodes;
         Vec::from_iter(nodes.iter().map(|node| node.log.len()))
     };
-    page.send(LogsCommand::Begin {
-        text: "S1: 1\nS2: 1\nS3: 1".to_owned(),
-        earlier: Vec::new(),
-    });
+    page.send(LogsCommand::Begin { text: "S1: 1\nS2: 1\nS3: 1".to_owned(), earlier: Vec::new() });
     page.wait(500.0);
     for _ in 0..3 {
         page.send(LogsCommand::Edit(LogEdit::Append(0)));
@@ -110,22 +99,14 @@ fn quick_clicks_on_given_logs_build_on_each_other_and_can_be_undone() {
     assert_eq!(lengths(&page), [4, 1, 1]);
     (0..2).for_each(|_| page.send(LogsCommand::Undo));
     page.wait(500.0);
-    assert_eq!(
-        (lengths(&page), &page.model.logs_setup().refusal[..]),
-        (vec![3, 1, 1], "")
-    );
+    assert_eq!((lengths(&page), &page.model.logs_setup().refusal[..]), (vec![3, 1, 1], ""));
 }
 
 #[test]
 fn the_runs_of_given_logs_and_their_branches_have_the_typed_names_and_the_live_run_has_none() {
     let (mut page, entry) = (Page::calm(0, 3), LogCell { row: 0, index: 2 });
     page.send(Command::SetTempo(Tempo::Full));
-    for wanted in [
-        LogsRun::History,
-        LogsRun::Overwrite(entry),
-        LogsRun::Commit(entry),
-        LogsRun::Start(None),
-    ] {
+    for wanted in [LogsRun::History, LogsRun::Overwrite(entry), LogsRun::Commit(entry), LogsRun::Start(None)] {
         let (ticket, text) = (page.ticket(), "Alice: 1 2; <i>: 1 crashed; (c) 1 3".to_owned());
         page.send(Command::AskAboutShown(ticket, Question::RunLogs(text, wanted)));
         page.wait_until("the run", |page| page.model.shown_run() != LIVE);
@@ -185,11 +166,7 @@ fn the_notice_about_storage_names_the_nodes_and_goes_when_they_are_well_again() 
     assert_eq!(report_room(&mut page, None), "");
 
     page.site.logs.clear();
-    for (id, who) in [
-        (1, "Node 1, Node 2 and Node 3"),
-        (2, "Node 2 and Node 3"),
-        (3, "Node 3"),
-    ] {
+    for (id, who) in [(1, "Node 1, Node 2 and Node 3"), (2, "Node 2 and Node 3"), (3, "Node 3")] {
         let words = format!("the log files of {who} are gone");
         page.wait_until(&words, |page| page.model.storage_notice().contains(&words));
         page.send(Command::CrashOrStart(NodeId(id)));

@@ -89,10 +89,7 @@ impl Site {
             logs: BTreeMap::new(),
             epochs: EpochRecord::default(),
             visits: Default::default(),
-            settings: Settings {
-                nodes,
-                ..Settings::default()
-            },
+            settings: Settings { nodes, ..Settings::default() },
             tempo: Tempo::Reading,
             bookmarks: BTreeMap::new(),
             draft: None,
@@ -109,13 +106,7 @@ impl Site {
     /// Carries out a file command, and tells the recorder its result.
     pub(super) fn carry_out(&mut self, command: FileCommand, recorder: &mut Recorder) {
         match command {
-            FileCommand::Prepare {
-                home,
-                record,
-                epoch,
-                founders,
-                logs,
-            } => {
+            FileCommand::Prepare { home, record, epoch, founders, logs } => {
                 self.epochs = record;
                 let mut carried = Vec::new();
                 let new = directory_of(&home, epoch);

@@ -73,10 +73,10 @@ impl Platform for Ports {
             steps.iter().for_each(check_cause_is_earlier);
         }
         self.outbox.segments.set(self.outbox.segments.get() + 1);
-        self.outbox.posted.borrow_mut().push(Posted::Recorder {
-            boot: self.boot,
-            segment: node::codec::encode(segment),
-        });
+        self.outbox
+            .posted
+            .borrow_mut()
+            .push(Posted::Recorder { boot: self.boot, segment: node::codec::encode(segment) });
     }
 }
 
@@ -102,14 +102,7 @@ pub(super) struct Worker {
 
 impl Worker {
     pub(super) fn new(id: NodeId) -> Worker {
-        Worker {
-            id,
-            due_wall_ms: None,
-            run_loop: None,
-            arrivals: Vec::new(),
-            asked_until: None,
-            outbox: Rc::default(),
-        }
+        Worker { id, due_wall_ms: None, run_loop: None, arrivals: Vec::new(), asked_until: None, outbox: Rc::default() }
     }
 
     /// Starts the node from its files.
@@ -118,25 +111,16 @@ impl Worker {
         if let Some(file) = boot.resume.as_ref().and_then(|resume| resume.file.as_ref()) {
             disk.replace(file).unwrap();
         }
-        let ports = Ports {
-            wall_ms,
-            boot: boot.boot,
-            peers: Vec::new(),
-            outbox: Rc::clone(&self.outbox),
-        };
+        let ports = Ports { wall_ms, boot: boot.boot, peers: Vec::new(), outbox: Rc::clone(&self.outbox) };
         let (mut run_loop, recovery) = match run_loop::start(boot, disk, durability, ports) {
             Ok(started) => started,
             Err(StorageReadError::Refused(why, remedy)) => {
-                return self
-                    .outbox
-                    .post(Batch::of(Instant(0), FromNode::Refused { why, remedy }));
+                return self.outbox.post(Batch::of(Instant(0), FromNode::Refused { why, remedy }));
             }
             Err(StorageReadError::Disk(error)) => panic!("{error}"),
         };
         let now = run_loop.node.now();
-        run_loop
-            .node
-            .handle_input(now, NodeInput::NameDisks(true), &mut run_loop.outbox);
+        run_loop.node.handle_input(now, NodeInput::NameDisks(true), &mut run_loop.outbox);
         run_loop.carry_out(&|batch| self.outbox.post(batch)).unwrap();
         let storage = Storage::Opfs;
         run_loop.messages.push(FromNode::Booted { storage, recovery });

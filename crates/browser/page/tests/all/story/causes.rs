@@ -32,33 +32,20 @@ fn follower(stage: &Stage, places: u8) -> NodeId {
 fn a_push_gets_its_ending_if_a_follower_crashes_or_starts_meanwhile() {
     for (late_ms, pause_ms) in [(0, 0), (0, 10), (40, 0), (40, 10), (90, 0)] {
         let (scenario, late) = (calm(5, Features::default()), Duration::from_millis(late_ms));
-        let mut stage = Stage::new(
-            &scenario,
-            Sight {
-                late,
-                ..Sight::default()
-            },
-        );
+        let mut stage = Stage::new(&scenario, Sight { late, ..Sight::default() });
         stage.run(REST);
         follow(&mut stage, &Suggestion::Push);
         let id = follower(&stage, 1);
         for (item, action, summary) in [
             (7, ToldAct::Crash(id), "Nothing is lost: 42 and 7 are on four nodes."),
-            (
-                36,
-                ToldAct::Start(id),
-                "Nothing is lost: 42, 7 and 36 are on five nodes.",
-            ),
+            (36, ToldAct::Start(id), "Nothing is lost: 42, 7 and 36 are on five nodes."),
         ] {
             stage.act(push(item));
             stage.run(Duration::from_millis(pause_ms));
             stage.act([action]);
             stage.run(REST);
             let story = text(last_action(stage.story()));
-            assert!(
-                story.contains(&format!("“push {item}” is done.")) && story.ends_with(summary),
-                "{late}: {story}"
-            );
+            assert!(story.contains(&format!("“push {item}” is done.")) && story.ends_with(summary), "{late}: {story}");
         }
         assert_eq!(stage.errors, [""; 0]);
     }
@@ -124,9 +111,7 @@ fn an_episode_waits_for_its_call_while_earlier_ones_are_answered() {
     with_an_item(1, |stage, _| {
         let call = |act| JournalAction::new(ActionId(0), Author::Person, act);
         let line = Vec::from_iter(
-            (0..10)
-                .flat_map(push)
-                .map(|act| (stage.live.act(stage.world.now(), call(act.clone())), call(act))),
+            (0..10).flat_map(push).map(|act| (stage.live.act(stage.world.now(), call(act.clone())), call(act))),
         );
         stage.live.end_gesture();
         for (turn, (id, action)) in (1..10).zip(line) {
@@ -162,18 +147,12 @@ fn a_node_that_has_missed_ten_pushes_shows_the_gap_and_gets_them() {
     with_an_item(5, |stage, seed| {
         let id = follower(stage, 1);
         follow(stage, &Suggestion::Crash(id));
-        assert_eq!(
-            stage.story().suggestion(&stage.cluster),
-            Some(Suggestion::PushMany(id, 10))
-        );
+        assert_eq!(stage.story().suggestion(&stage.cluster), Some(Suggestion::PushMany(id, 10)));
         for item in 0..10 {
             stage.act(push(item));
             stage.run(Duration::from_millis(if item % 2 == 0 { 1 } else { 200 }));
             if item == 1 {
-                assert_eq!(
-                    stage.story().suggestion(&stage.cluster),
-                    Some(Suggestion::PushMany(id, 8))
-                );
+                assert_eq!(stage.story().suggestion(&stage.cluster), Some(Suggestion::PushMany(id, 8)));
             }
         }
         assert_eq!(stage.story().suggestion(&stage.cluster), Some(Suggestion::Start(id)));
@@ -212,10 +191,7 @@ fn a_lost_majority_names_its_rule_and_a_call_that_is_given_up_is_no_answer() {
         stage.act([ToldAct::GiveUp]);
         let last = last_action(stage.story());
         assert_eq!(last.heading, "You gave up");
-        assert!(
-            matches!(last.sentences[0].claim, Claim::Answered { result: Err(_), .. }),
-            "{last:?}"
-        );
+        assert!(matches!(last.sentences[0].claim, Claim::Answered { result: Err(_), .. }), "{last:?}");
         check_texts(&stage.texts);
     });
 }
@@ -224,13 +200,7 @@ fn a_lost_majority_names_its_rule_and_a_call_that_is_given_up_is_no_answer() {
 fn the_headline_counts_rivals_and_says_when_only_a_missing_rule_lets_a_node_lead() {
     let (leader, count, all) = (NodeId(1), 3, 7);
     let details = [Headline::Leads { leader, count, all }, Headline::Election(leader, 3)].map(|it| it.detail());
-    assert_eq!(
-        details,
-        [
-            "3 of 7 nodes are enough only because Raft is changed.",
-            "3 nodes want to lead."
-        ]
-    );
+    assert_eq!(details, ["3 of 7 nodes are enough only because Raft is changed.", "3 nodes want to lead."]);
     check_texts(&details.into());
 }
 

@@ -55,10 +55,7 @@ fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
             "You pushed 7 on the small side: {old} stores 7 and sends copies. {old} reaches only 2 of 5 nodes. It cannot commit 7."
         );
         assert!(story.starts_with(&start), "seed {seed}: {story}");
-        assert!(
-            story.ends_with("on its side, 2 of 5 is no majority."),
-            "seed {seed}: {story}"
-        );
+        assert!(story.ends_with("on its side, 2 of 5 is no majority."), "seed {seed}: {story}");
         assert_eq!(next(stage, old), Some(Suggestion::ChangeSides));
         let all = stage.story().episodes();
         let of_cut = all.iter().position(|it| it.title == "links cut").unwrap();
@@ -69,30 +66,16 @@ fn a_push_on_the_small_side_is_overwritten_sent_again_and_committed_once() {
 
         push_beside(stage, other, 19);
         let story = told(stage);
-        assert!(
-            story.starts_with("You pushed 19 on the large side:"),
-            "seed {seed}: {story}"
-        );
-        assert!(
-            story.ends_with("19 joins the queue on three nodes."),
-            "seed {seed}: {story}"
-        );
+        assert!(story.starts_with("You pushed 19 on the large side:"), "seed {seed}: {story}");
+        assert!(story.ends_with("19 joins the queue on three nodes."), "seed {seed}: {story}");
         assert_eq!((items(stage, old), items(stage, other)), (&[42][..], &[42, 19][..]));
         assert_eq!(next(stage, other), None);
 
         stage.act(repair(&stage.cluster));
         let story = told(stage);
-        let (_, rest) = story
-            .split_once("overwrites 7")
-            .unwrap_or_else(|| panic!("seed {seed}: {story}"));
-        assert!(
-            rest.contains("The new leader lacked 7. Your client resent it."),
-            "seed {seed}: {story}"
-        );
-        assert!(
-            rest.ends_with("42, 19 and 7 are on five nodes."),
-            "seed {seed}: {story}"
-        );
+        let (_, rest) = story.split_once("overwrites 7").unwrap_or_else(|| panic!("seed {seed}: {story}"));
+        assert!(rest.contains("The new leader lacked 7. Your client resent it."), "seed {seed}: {story}");
+        assert!(rest.ends_with("42, 19 and 7 are on five nodes."), "seed {seed}: {story}");
         assert_eq!(stage.live.journal.viewpoint(Instant::NEVER).tickets, []);
         assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
         check_texts(&stage.texts);
@@ -106,16 +89,11 @@ fn the_overwrite_is_also_told_if_the_repair_comes_before_the_second_push_is_done
         push_beside(stage, old, 7);
         stage.run(Duration::from_millis(30));
         push_beside(stage, other, 19);
-        stage.run_until(Duration(5 * REST.0), |stage| {
-            stage.cluster.leader_beside(other).is_some()
-        });
+        stage.run_until(Duration(5 * REST.0), |stage| stage.cluster.leader_beside(other).is_some());
         stage.run(Duration::from_millis(seed));
         stage.act(repair(&stage.cluster));
         let story = told(stage);
-        assert!(
-            story.contains("overwrites 7") && story.contains("Your client resent it."),
-            "seed {seed}: {story}"
-        );
+        assert!(story.contains("overwrites 7") && story.contains("Your client resent it."), "seed {seed}: {story}");
         assert_eq!(faults_of_form(stage.story().episodes()), [""; 0]);
     });
 }
@@ -172,12 +150,7 @@ fn the_retries_of_the_client_add_no_sentence_and_no_ticket() {
         told(stage);
         push_beside(stage, old, 7);
         let requests = |stage: &Stage| {
-            stage
-                .diary
-                .events
-                .iter()
-                .filter(|(.., event)| matches!(event, NodeEvent::Requested { .. }))
-                .count()
+            stage.diary.events.iter().filter(|(.., event)| matches!(event, NodeEvent::Requested { .. })).count()
         };
         let (first, tries) = (told(stage), requests(stage));
         assert_eq!(told(stage), first);
@@ -194,15 +167,10 @@ fn the_caption_about_a_waiting_push_holds_on_both_sides() {
         stage.run(Duration(seed % 2 * 2 * REST.0));
         push_beside(stage, old, 7);
         told(stage);
-        stage
-            .live
-            .take(stage.page_now(), StoryInput::Record(Record::Place(other)));
+        stage.live.take(stage.page_now(), StoryInput::Record(Record::Place(other)));
         let story = told(stage);
         assert!(story.contains("2 of 5"), "seed {seed}: {story}");
-        assert!(
-            !story.contains("your side") && !story.contains(" here "),
-            "seed {seed}: {story}"
-        );
+        assert!(!story.contains("your side") && !story.contains(" here "), "seed {seed}: {story}");
     });
 }
 
@@ -231,13 +199,13 @@ fn a_suggested_push_can_succeed_or_fails_because_of_the_cut() {
                 pushes += 1;
                 assert!(is_push_worthwhile(stage, place), "seed {seed}, beside {beside}");
             }
-            stage.act(dice.pick(&[0, 0, 1]).map(|kind| {
-                if kind == 0 {
-                    ToldAct::Crash(id)
-                } else {
-                    ToldAct::SetPaused(id, true)
-                }
-            }));
+            stage.act(
+                dice.pick(&[0, 0, 1]).map(
+                    |kind| {
+                        if kind == 0 { ToldAct::Crash(id) } else { ToldAct::SetPaused(id, true) }
+                    },
+                ),
+            );
             stage.run(Duration::from_millis(dice.below(600)));
         }
     });
@@ -246,17 +214,11 @@ fn a_suggested_push_can_succeed_or_fails_because_of_the_cut() {
 
 #[test]
 fn no_push_is_suggested_to_a_leader_that_nobody_follows() {
-    let scenario = super::golden::calm(
-        5,
-        raft_core::Features::default().with(raft_core::Feature::CheckQuorum, false),
-    );
+    let scenario = super::golden::calm(5, raft_core::Features::default().with(raft_core::Feature::CheckQuorum, false));
     let mut stage = Stage::new(&scenario, super::stage::Sight::default());
     stage.run(REST);
     assert_eq!(stage.story().suggestion(&stage.cluster), Some(Suggestion::Push));
-    let settings = netem::LinkSettings {
-        cut: true,
-        ..stage.link
-    };
+    let settings = netem::LinkSettings { cut: true, ..stage.link };
     // The page knows of no cut, as when all messages get lost.
     for act in stage
         .cluster
@@ -266,10 +228,7 @@ fn no_push_is_suggested_to_a_leader_that_nobody_follows() {
         .collect::<Vec<_>>()
     {
         if let ToldAct::Link { from, to, .. } = act {
-            stage
-                .world
-                .act(&trace::UserAction::SetLink { from, to, settings })
-                .unwrap();
+            stage.world.act(&trace::UserAction::SetLink { from, to, settings }).unwrap();
         }
     }
     stage.run(REST);
@@ -279,20 +238,11 @@ fn no_push_is_suggested_to_a_leader_that_nobody_follows() {
 /// Clicks *Push* while the client of this side is busy.
 fn push_in_line(stage: &mut Stage, beside: NodeId, item: i64) {
     let [act] = push(item);
-    let action = JournalAction {
-        beside: Some(beside),
-        ..JournalAction::new(ActionId(0), Author::Person, act)
-    };
+    let action = JournalAction { beside: Some(beside), ..JournalAction::new(ActionId(0), Author::Person, act) };
     let operation = action.call().unwrap().clone();
     let id = stage.live.act(stage.page_now(), action);
     stage.live.end_gesture();
-    stage.diary.calls.push(Called {
-        id,
-        at: stage.world.now(),
-        operation,
-        beside: Some(beside),
-        result: None,
-    });
+    stage.diary.calls.push(Called { id, at: stage.world.now(), operation, beside: Some(beside), result: None });
 }
 
 #[test]
@@ -313,9 +263,7 @@ fn a_push_in_line_is_said_to_wait_for_the_first_of_its_side() {
         for item in 100..110 {
             let (beside, first) = dice.pick(&firsts).unwrap();
             push_in_line(stage, beside, item);
-            expected.push(format!(
-                "“push {item}” waits its turn: “push {first}” has no answer yet."
-            ));
+            expected.push(format!("“push {item}” waits its turn: “push {first}” has no answer yet."));
             let longest_ms = dice.pick(&[20, 600]).unwrap();
             stage.run(Duration::from_millis(1 + dice.below(longest_ms)));
         }

@@ -19,8 +19,7 @@ pub(super) struct State {
 
 impl State {
     pub(super) fn entry(&self, index: LogIndex) -> Option<&Entry<Command>> {
-        self.log
-            .get(index.0.checked_sub(self.status.snapshot_index.0 + 1)? as usize)
+        self.log.get(index.0.checked_sub(self.status.snapshot_index.0 + 1)? as usize)
     }
 
     /// Returns the entries after the snapshot, with their indexes.
@@ -93,15 +92,10 @@ impl Diary {
         if let Some(state) = &state {
             let from = before.map_or(0, |before| before.status.commit_index.0) + 1;
             for index in (from..=state.status.commit_index.0).map(LogIndex) {
-                let write = state
-                    .entry(index)
-                    .filter(|entry| matches!(entry.payload, Payload::Command(Command::Write { .. })));
+                let write =
+                    state.entry(index).filter(|entry| matches!(entry.payload, Payload::Command(Command::Write { .. })));
                 if let Some(entry) = write
-                    && !self
-                        .committed
-                        .iter()
-                        .rev()
-                        .any(|(_, at, known)| *at == index && known == entry)
+                    && !self.committed.iter().rev().any(|(_, at, known)| *at == index && known == entry)
                 {
                     self.committed.push((at, index, entry.clone()));
                 }

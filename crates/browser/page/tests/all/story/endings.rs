@@ -39,9 +39,7 @@ fn has_ended(claim: &Claim, cluster: &Cluster) -> bool {
         Claim::PlansLeave { node, .. } => members.standing(node) != Standing::Voter,
         Claim::Rejoins { node } | Claim::Lags { node, .. } => {
             members.member(node).is_some()
-                && cluster
-                    .node(node)
-                    .is_some_and(|node| node.is_up() && !node.is_rejoining())
+                && cluster.node(node).is_some_and(|node| node.is_up() && !node.is_rejoining())
         }
         Claim::NoMajority(_) | Claim::NoLeaderYet | Claim::VotesTooLate { .. } | Claim::LacksData { .. } => true,
         Claim::Waits { .. } | Claim::Stranded { .. } | Claim::InLine { .. } => true,
@@ -69,16 +67,7 @@ fn ends(later: &Claim, earlier: &Claim) -> bool {
                 _ => false,
             }
         }
-        _ => [
-            "Wins",
-            "Elected",
-            "GoesOn",
-            "Undisturbed",
-            "NothingLost",
-            "Done",
-            "Members",
-        ]
-        .contains(&&*kind(later)),
+        _ => ["Wins", "Elected", "GoesOn", "Undisturbed", "NothingLost", "Done", "Members"].contains(&&*kind(later)),
     }
 }
 
@@ -105,12 +94,7 @@ fn mend(stage: &mut Stage, author: Author) {
 
 fn check(stage: &Stage, seed: u64) {
     let episodes = stage.story().episodes();
-    assert_eq!(
-        missing_endings(episodes, &stage.cluster),
-        [""; 0],
-        "seed {seed}: {}",
-        text(episodes)
-    );
+    assert_eq!(missing_endings(episodes, &stage.cluster), [""; 0], "seed {seed}: {}", text(episodes));
     assert_eq!(stage.errors, [""; 0], "seed {seed}");
     assert_eq!(faults_of_form(episodes), [""; 0], "seed {seed}");
     check_texts(&stage.texts);
@@ -158,11 +142,7 @@ fn a_change_a_rejoining_and_a_lost_majority_get_their_endings_also_in_files_and_
                 "NoMajority"
             }
         };
-        assert!(
-            stage.kinds.contains(expected),
-            "seed {seed}: {}",
-            text(stage.story().episodes())
-        );
+        assert!(stage.kinds.contains(expected), "seed {seed}: {}", text(stage.story().episodes()));
         for item in 0..seed / 3 % 4 {
             let other = dice.node(&stage.cluster, |node| node.id != id).unwrap();
             match dice.below(3) {

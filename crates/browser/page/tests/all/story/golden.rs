@@ -42,12 +42,7 @@ pub(super) fn calm(nodes: u8, features: Features) -> Scenario {
         histories: sim::Histories::One,
         ..Settings::drawn(1, options)
     };
-    Scenario {
-        settings,
-        faults: Vec::new(),
-        operations: Vec::new(),
-        moves: Vec::new(),
-    }
+    Scenario { settings, faults: Vec::new(), operations: Vec::new(), moves: Vec::new() }
 }
 
 /// Does what the page does for a suggestion, and waits until the story rests.
@@ -58,9 +53,7 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
     let actions = match *suggestion {
         Suggestion::Push => {
             stage.act(call(Write::CreateQueue { label: Label(7) }));
-            stage.run_until(REST, |stage| {
-                stage.diary.calls.iter().all(|called| called.result.is_some())
-            });
+            stage.run_until(REST, |stage| stage.diary.calls.iter().all(|called| called.result.is_some()));
             call(Write::Push { qid, item: 42 })
         }
         Suggestion::PushMany(_, count) => {
@@ -85,13 +78,7 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
             let near = near_side(&Vec::from_iter(cluster.nodes().map(|node| node.runs())), leader);
             let pairs = (0..ids.len()).flat_map(|one| (0..ids.len()).map(move |other| (one, other)));
             let across = pairs.filter(|(one, other)| near[*one] != near[*other]);
-            across
-                .map(|(one, other)| ToldAct::Link {
-                    from: ids[one],
-                    to: ids[other],
-                    cut: true,
-                })
-                .collect()
+            across.map(|(one, other)| ToldAct::Link { from: ids[one], to: ids[other], cut: true }).collect()
         }
         Suggestion::TakeRule => return stage.live.teller.story.note_dare(),
         Suggestion::PaperRaft(_) => {
@@ -100,10 +87,7 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
         }
         Suggestion::Tie => {
             stage.set_features(story::as_in_paper(stage.cluster.options.features));
-            story::tying_nodes(&stage.cluster)
-                .into_iter()
-                .map(ToldAct::FireTimer)
-                .collect()
+            story::tying_nodes(&stage.cluster).into_iter().map(ToldAct::FireTimer).collect()
         }
         Suggestion::RepairAll => repair(&stage.cluster),
         Suggestion::Release(message, to) => vec![ToldAct::Message(message, to, node::protocol::MessageAction::Release)],
@@ -160,10 +144,7 @@ impl Script {
                 _ => return Err("no such setting".into()),
             }
         }
-        *self = Script {
-            stage: Some(Stage::new(Box::leak(Box::new(scenario)), sight)),
-            shown: 0,
-        };
+        *self = Script { stage: Some(Stage::new(Box::leak(Box::new(scenario)), sight)), shown: 0 };
         Ok(())
     }
 }
@@ -182,10 +163,9 @@ impl Runner for Script {
         let node = || {
             match word {
                 "leader" => leader,
-                "follower" => cluster
-                    .members_only()
-                    .find(|node| node.runs() && Some(node.id) != leader)
-                    .map(|node| node.id),
+                "follower" => {
+                    cluster.members_only().find(|node| node.runs() && Some(node.id) != leader).map(|node| node.id)
+                }
                 "paused" => cluster.nodes().find(|node| node.paused).map(|node| node.id),
                 number => number.parse().ok().map(NodeId),
             }
@@ -200,11 +180,7 @@ impl Runner for Script {
             "resume" => vec![ToldAct::SetPaused(node()?, false)],
             "fire" => vec![ToldAct::FireTimer(node()?)],
             "isolate" => isolation(cluster, node()?),
-            "cut" => vec![ToldAct::Link {
-                from: leader.ok_or("no leader")?,
-                to: node()?,
-                cut: true,
-            }],
+            "cut" => vec![ToldAct::Link { from: leader.ok_or("no leader")?, to: node()?, cut: true }],
             "recover" => vec![ToldAct::Recover],
             "repair" => repair(cluster),
             "add" => vec![change(node()?, Standing::Voter)],
@@ -236,19 +212,10 @@ impl Runner for Script {
         stage.run_until(Duration(5 * REST.0), |stage| !stage.story().is_open());
         assert_eq!(stage.errors, [""; 0]);
         let mut text = String::new();
-        for episode in stage
-            .story()
-            .episodes()
-            .iter()
-            .filter(|episode| episode.number > self.shown)
-        {
+        for episode in stage.story().episodes().iter().filter(|episode| episode.number > self.shown) {
             let ms = |at: raft_core::Instant| at.since(episode.began).0 / 1_000;
             let lasted = ms(episode.ended.ok_or("an episode is still open")?);
-            writeln!(
-                text,
-                "{}",
-                format!("[{}, {lasted} ms] {}", episode.title, episode.heading).trim_end()
-            )?;
+            writeln!(text, "{}", format!("[{}, {lasted} ms] {}", episode.title, episode.heading).trim_end())?;
             for sentence in &episode.sentences {
                 writeln!(text, "{:>5}  {}", ms(sentence.at), sentence.claim)?;
             }
@@ -257,11 +224,7 @@ impl Runner for Script {
         let headline = headline(&stage.cluster);
         writeln!(text, "{}", format!("= {headline}. {}", headline.detail()).trim_end())?;
         if let Some(next) = stage.story().suggestion(&stage.cluster) {
-            writeln!(
-                text,
-                "{}",
-                format!("> {}. {}", next.label(), next.question()).trim_end()
-            )?;
+            writeln!(text, "{}", format!("> {}. {}", next.label(), next.question()).trim_end())?;
         }
         Ok(text)
     }
@@ -281,10 +244,7 @@ fn the_sentences_about_a_majority_fit_each_size_of_the_cluster() {
         let script = format!("cluster nodes={nodes}\n---\n\naccept\n---\n\naccept\n---\n");
         let story = goldenscript::generate(&mut Script::default(), &script).unwrap();
         let majority = format!("{} of {nodes}", nodes / 2 + 1);
-        assert!(
-            story.contains(&format!("A majority, {majority}, has stored it.")),
-            "{story}"
-        );
+        assert!(story.contains(&format!("A majority, {majority}, has stored it.")), "{story}");
         let has_successor = story.contains(&format!("gets {majority} votes and becomes leader"));
         assert_eq!(has_successor, nodes > 2, "{story}");
     }

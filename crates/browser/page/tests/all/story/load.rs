@@ -42,10 +42,7 @@ fn hours_of_load_are_one_episode_which_tells_the_first_failure() {
         "505000 earlier requests are done.",
         "2020000 earlier requests have ended, 1 of them without success.",
     ];
-    assert_eq!(
-        Vec::from_iter(all[1].sentences.iter().map(|told| told.claim.to_string())),
-        expected
-    );
+    assert_eq!(Vec::from_iter(all[1].sentences.iter().map(|told| told.claim.to_string())), expected);
 }
 
 #[test]
@@ -54,11 +51,7 @@ fn routine_pushes_no_episode_of_the_person_out_of_the_story_or_a_link() {
         let mut dice = Dice(ChaCha8Rng::seed_from_u64(seed));
         let (mut teller, mut clicks) = (Teller::new(Instant(0), 1), Vec::new());
         for at in (1..1_500).map(second) {
-            let author = if dice.below(4 + seed % 2 * 100) == 0 {
-                Author::Person
-            } else {
-                Author::Script
-            };
+            let author = if dice.below(4 + seed % 2 * 100) == 0 { Author::Person } else { Author::Script };
             clicks.extend((author == Author::Person).then_some(at));
             teller.add(at, action(author, ToldAct::FireTimer(NodeId(1))));
             teller.add(at + Duration(dice.below(900_000)), Record::Load(505, 0));
@@ -96,9 +89,7 @@ fn under_load_the_live_run_its_file_and_its_links_tell_the_same() {
                 let failed = usize::from(dice.below(20) == 0);
                 stage.diary.load_done += 505 - failed;
                 stage.diary.load_failed += failed;
-                stage
-                    .live
-                    .take(stage.page_now(), StoryInput::Record(Record::Load(505, failed as u32)));
+                stage.live.take(stage.page_now(), StoryInput::Record(Record::Load(505, failed as u32)));
             }
             stage.run(Duration::from_millis(1));
             if step % 25 == 15 {

@@ -24,10 +24,7 @@ fn with_delay(ms: u64, test: impl Fn(&mut Stage, u64)) {
         });
         let stage = &mut Stage::new(&scenario, Sight::default());
         stage.run(REST);
-        let settings = Settings {
-            delay_ms: ms as f64,
-            ..Settings::default()
-        };
+        let settings = Settings { delay_ms: ms as f64, ..Settings::default() };
         stage.act([ToldAct::Set(settings.as_told()[0])]);
         await_ending(stage);
         test(stage, seed);
@@ -51,10 +48,7 @@ fn told(stage: &Stage) -> String {
 fn a_short_delay_keeps_the_leader() {
     with_delay(40, |stage, seed| {
         let story = told(stage);
-        assert!(
-            story.starts_with("You changed the network: Messages now take 40 to 44 ms."),
-            "{story}"
-        );
+        assert!(story.starts_with("You changed the network: Messages now take 40 to 44 ms."), "{story}");
         assert!(story.ends_with("all 5 nodes take part."), "seed {seed}: {story}");
     });
 }
@@ -64,14 +58,8 @@ fn a_leader_that_outlasts_a_long_delay_is_told_with_its_stretched_timeout() {
     for ms in [200, 400] {
         with_delay(ms, |stage, seed| {
             stage.run(Duration(20 * REST.0));
-            let (story, mut all) = (
-                told(stage),
-                stage.story().episodes().iter().flat_map(|it| &it.sentences),
-            );
-            assert!(
-                all.any(|it| matches!(it.claim, Claim::Stretched { .. })),
-                "seed {seed}: {story}"
-            );
+            let (story, mut all) = (told(stage), stage.story().episodes().iter().flat_map(|it| &it.sentences));
+            assert!(all.any(|it| matches!(it.claim, Claim::Stretched { .. })), "seed {seed}: {story}");
         });
     }
 }
@@ -80,27 +68,14 @@ fn a_leader_that_outlasts_a_long_delay_is_told_with_its_stretched_timeout() {
 fn a_very_long_delay_elects_nobody_until_the_timers_are_longer() {
     with_delay(1_600, |stage, seed| {
         let story = told(stage);
-        assert!(
-            story.ends_with("votes need 3200 ms to return, but the timeout is 300 ms."),
-            "seed {seed}: {story}"
-        );
+        assert!(story.ends_with("votes need 3200 ms to return, but the timeout is 300 ms."), "seed {seed}: {story}");
         stage.run(Duration(seed * REST.0));
         let next = Suggestion::LengthenTimers(3_200);
-        assert_eq!(
-            stage.story().suggestion(&stage.cluster).as_ref(),
-            Some(&next),
-            "seed {seed}"
-        );
+        assert_eq!(stage.story().suggestion(&stage.cluster).as_ref(), Some(&next), "seed {seed}");
         follow(stage, &next);
         await_ending(stage);
         let story = told(stage);
-        assert!(
-            story.starts_with("You changed the timers: The timeout is now 3850 to 11550 ms."),
-            "{story}"
-        );
-        assert!(
-            matches!(headline(&stage.cluster), Headline::Leads { .. }),
-            "seed {seed}: {story}"
-        );
+        assert!(story.starts_with("You changed the timers: The timeout is now 3850 to 11550 ms."), "{story}");
+        assert!(matches!(headline(&stage.cluster), Headline::Leads { .. }), "seed {seed}: {story}");
     });
 }

@@ -34,10 +34,7 @@ pub(super) fn set_network(stage: &mut Stage, settings: &Settings) {
     stage.link = settings.link();
     for from in stage.cluster.members() {
         for to in stage.cluster.members().into_iter().filter(|to| *to != from) {
-            let settings = netem::LinkSettings {
-                cut: stage.cluster.is_cut(from, to),
-                ..stage.link
-            };
+            let settings = netem::LinkSettings { cut: stage.cluster.is_cut(from, to), ..stage.link };
             stage.world.act(&UserAction::SetLink { from, to, settings }).unwrap();
         }
     }
@@ -49,23 +46,15 @@ pub(super) fn click(stage: &mut Stage, dice: &mut Dice) {
     stage.beside = dice.node(&stage.cluster, |_| true);
     let acts = match dice.below(16) {
         0..=3 => vec![ToldAct::Call(Operation::Write(Write::Push { qid, item }))],
-        4 => split(
-            &stage.cluster,
-            &Vec::from_iter(stage.cluster.members().into_iter().filter(|_| dice.below(2) == 0)),
-        ),
+        4 => split(&stage.cluster, &Vec::from_iter(stage.cluster.members().into_iter().filter(|_| dice.below(2) == 0))),
         5 => {
-            let settings = Settings {
-                delay_ms: dice.pick(&[8.0, 60.0]).unwrap(),
-                ..Settings::default()
-            };
+            let settings = Settings { delay_ms: dice.pick(&[8.0, 60.0]).unwrap(), ..Settings::default() };
             set_network(stage, &settings);
             vec![ToldAct::Set(settings.as_told()[0])]
         }
         6 => {
             stage.set_features(Features::default().with(Feature::PreVote, dice.below(2) == 0));
-            stage
-                .live
-                .take(stage.page_now(), StoryInput::Record(Record::Queue(QueueName::Id(qid))));
+            stage.live.take(stage.page_now(), StoryInput::Record(Record::Queue(QueueName::Id(qid))));
             vec![ToldAct::Set(Setting::Extensions)]
         }
         _ => dice.gesture(&stage.cluster).unwrap_or_default(),
@@ -87,22 +76,13 @@ fn assert_true(stage: &Stage, cluster: &Cluster, at: Instant) {
             let state = truth.at(node.id, at).expect("a node that is drawn as running runs");
             assert_eq!(
                 (node.role(), node.term(), &node.log[..], &node.queues),
-                (
-                    Some(state.status.role),
-                    state.status.term,
-                    &state.log[..],
-                    &state.queues
-                ),
+                (Some(state.status.role), state.status.term, &state.log[..], &state.queues),
                 "{} at {at}",
                 node.id
             );
         } else {
             // A crash is drawn from the click on, and the node's clock can be ahead.
-            assert!(
-                truth.during(node.id, at, at + stage.skew).any(|state| state.is_none()),
-                "{} at {at}",
-                node.id
-            );
+            assert!(truth.during(node.id, at, at + stage.skew).any(|state| state.is_none()), "{} at {at}", node.id);
         }
     }
 }
@@ -116,11 +96,8 @@ fn screens(stage: &Stage, tab: &mut Tab, run: RunId, episodes: &[Episode]) -> Ve
             // These come from a recorder, and the stage has none.
             .filter(|(_, told)| !matches!(told.claim, story::Claim::Found(_)))
     };
-    let stills: Vec<Still> = decode(&tab.ask(&EpisodeRequest::Stills(
-        run,
-        sentences().map(|(_, told)| told.at).collect(),
-    )))
-    .unwrap();
+    let stills: Vec<Still> =
+        decode(&tab.ask(&EpisodeRequest::Stills(run, sentences().map(|(_, told)| told.at).collect()))).unwrap();
     let screen = |((episode, told), still): ((&Episode, &story::Sentence), Still)| {
         let cluster = still.cluster();
         let nodes = cluster.members_only().map(|node| {
@@ -135,10 +112,7 @@ fn screens(stage: &Stage, tab: &mut Tab, run: RunId, episodes: &[Episode]) -> Ve
         assert_true(stage, &cluster, told.at);
         let queue = shown_queue(&cluster, still.viewpoint.queue, Label(-1));
         // A node runs only some time after the click that starts it.
-        assert!(
-            matches!(told.claim, story::Claim::Start { .. }) || agrees(&told.claim, &cluster),
-            "{told:?}"
-        );
+        assert!(matches!(told.claim, story::Claim::Start { .. }) || agrees(&told.claim, &cluster), "{told:?}");
         format!(
             "{} {:x} {}: {} | {} | {:?} | {queue:?} | {:?}",
             told.at.0,
@@ -188,11 +162,7 @@ pub(super) fn check_file_and_links(
     seed: u64,
 ) -> (Tab, Vec<usize>) {
     let mut tab = Tab::watching(&[founding, stage.world.take_segments()], 0);
-    stage
-        .live
-        .take_unsent()
-        .into_iter()
-        .for_each(|(at, record)| tab.write(at, record));
+    stage.live.take_unsent().into_iter().for_each(|(at, record)| tab.write(at, record));
     tab.send(ToRecorder::ClientEvents(std::mem::take(&mut stage.client_events)));
     let (all, mut opened) = (stage.story().episodes(), tab.reopened());
     for (at, _) in stage
@@ -209,12 +179,7 @@ pub(super) fn check_file_and_links(
     let saved = story(&mut opened);
     assert_same(
         &screens(stage, &mut tab, LIVE, &all[..count]),
-        &screens(
-            stage,
-            &mut opened,
-            saved.run,
-            &saved.episodes[..count.min(saved.episodes.len())],
-        ),
+        &screens(stage, &mut opened, saved.run, &saved.episodes[..count.min(saved.episodes.len())]),
         &format!("seed {seed}, file"),
     );
     let check_link = |position| {
@@ -222,11 +187,8 @@ pub(super) fn check_file_and_links(
         let link = link(&mut tab, &passage, None);
         let mut reader = reader(&link);
         let linked = story(&mut reader);
-        let mut covered = Vec::from_iter(
-            all.iter()
-                .filter(|it| (passage.from..=passage.until).contains(&it.began))
-                .cloned(),
-        );
+        let mut covered =
+            Vec::from_iter(all.iter().filter(|it| (passage.from..=passage.until).contains(&it.began)).cloned());
         // The episode of a load can begin at the link's last instant, and grows after it.
         if let Some(load) = covered.last_mut().filter(|last| last.is_load()) {
             load.sentences.retain(|told| told.at <= passage.until);
@@ -245,13 +207,8 @@ pub(super) fn check_file_and_links(
 /// Checks the visit of a seed. Returns the lengths of its links, and whether it has found a what-if.
 fn visit(seed: u64) -> (Vec<usize>, bool) {
     let (mut dice, scenario) = (Dice(ChaCha8Rng::seed_from_u64(seed)), visited(seed));
-    let mut stage = Stage::new(
-        &scenario,
-        Sight {
-            late: Duration::from_millis([3, 40, 0][seed as usize % 3]),
-            ..Sight::default()
-        },
-    );
+    let mut stage =
+        Stage::new(&scenario, Sight { late: Duration::from_millis([3, 40, 0][seed as usize % 3]), ..Sight::default() });
     stage.skew = Duration::from_millis(seed % 2 * 5);
     let founding = begin_visit(&mut stage);
     for _ in 0..CLICKS {
@@ -263,27 +220,16 @@ fn visit(seed: u64) -> (Vec<usize>, bool) {
     let count = stage.story().episodes().len();
     stage.run(REST);
     // The oracle dates each act by the clocks of the nodes.
-    assert!(
-        stage.skew > Duration(0) || stage.errors.is_empty(),
-        "seed {seed}: {:?}",
-        stage.errors
-    );
+    assert!(stage.skew > Duration(0) || stage.errors.is_empty(), "seed {seed}: {:?}", stage.errors);
     check_texts(&stage.texts);
 
     let (mut tab, lengths) = check_file_and_links(&mut stage, founding, count, seed);
     let all = stage.story().episodes();
     let position = 1 + dice.below(count as u64 - 1) as usize;
     let passage = Passage::of(LIVE, all, (position, position), stage.page_now()).unwrap();
-    let mut kinds = Kind::ALL
-        .into_iter()
-        .cycle()
-        .skip(seed as usize % Kind::ALL.len())
-        .take(3);
-    let found = kinds.find_map(|kind| {
-        decode::<Offer>(&tab.ask(&EpisodeRequest::Offer(passage.clone(), kind)))
-            .unwrap()
-            .found
-    });
+    let mut kinds = Kind::ALL.into_iter().cycle().skip(seed as usize % Kind::ALL.len()).take(3);
+    let found =
+        kinds.find_map(|kind| decode::<Offer>(&tab.ask(&EpisodeRequest::Offer(passage.clone(), kind))).unwrap().found);
     if let Some((change, ending)) = &found {
         check_ending(&mut tab, &passage, *change, ending);
     }
@@ -316,9 +262,6 @@ fn visits(is_skewed: bool) {
     assert_eq!(failed, [0; 0], "these seeds fail");
     lengths.sort_unstable();
     let median = lengths.get(lengths.len() / 2).copied().unwrap_or_default();
-    println!(
-        "{} links, with {median} characters in the median; {what_ifs} what-ifs",
-        lengths.len()
-    );
+    println!("{} links, with {median} characters in the median; {what_ifs} what-ifs", lengths.len());
     assert!(median < 2_000 && (what_ifs >= 20 || !sweep::is_deep()));
 }

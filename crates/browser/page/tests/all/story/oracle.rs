@@ -409,9 +409,7 @@ impl Oracle<'_> {
         let has_role = |id: NodeId, role: Role| present(id).is_some_and(|node| node.role == role);
         let reaches = |id: NodeId, members: &Configuration, has: &dyn Fn(NodeId) -> bool| {
             is_active(id)
-                && self.is_majority(members, &|other| {
-                    is_active(other) && self.is_linked(id, other) && has(other)
-                })
+                && self.is_majority(members, &|other| is_active(other) && self.is_linked(id, other) && has(other))
         };
         let is_able = |id: NodeId, members: &Configuration, counts_all: bool| {
             let term = present(id).map(|node| node.term);
@@ -428,14 +426,10 @@ impl Oracle<'_> {
             }
             Headline::Leads { leader, count, all } => self.by_members(|members| {
                 let reached = |side: &Vec<NodeId>| {
-                    side.iter()
-                        .filter(|id| is_active(**id) && self.is_linked(leader, **id))
-                        .count()
+                    side.iter().filter(|id| is_active(**id) && self.is_linked(leader, **id)).count()
                 };
                 is_able(leader, members, true)
-                    && voter_sets(members)
-                        .iter()
-                        .any(|side| side.len() == all && reached(side) >= count)
+                    && voter_sets(members).iter().any(|side| side.len() == all && reached(side) >= count)
             }),
             Headline::Election(id, count) => {
                 (1..=self.truth.ids().filter(|id| stands(*id)).count()).contains(&count)
@@ -455,8 +449,7 @@ impl Oracle<'_> {
     fn lacks_majority(&self, shortage: Shortage) -> bool {
         let runs = |id: NodeId| id.0 > self.observed || self.is(id, |node| !node.paused);
         let is_sound = |id: NodeId| {
-            self.window(id)
-                .all(|state| state.is_some_and(|node| !node.status.paused && !node.status.is_rejoining))
+            self.window(id).all(|state| state.is_some_and(|node| !node.status.paused && !node.status.is_rejoining))
         };
         if matches!(shortage, Shortage::TooFew { count: 0, .. }) && self.truth.ids().all(|id| !is_sound(id)) {
             return true;
@@ -478,8 +471,7 @@ impl Oracle<'_> {
     /// Reports whether `count` of `all` voters are no majority, and are those for which `has` is true, without some that do not work.
     fn are_too_few(&self, members: &Configuration, (count, all): (usize, usize), has: &dyn Fn(NodeId) -> bool) -> bool {
         let works = |id: NodeId| {
-            self.window(id)
-                .all(|state| state.is_some_and(|node| !node.status.paused && !node.status.is_rejoining))
+            self.window(id).all(|state| state.is_some_and(|node| !node.status.paused && !node.status.is_rejoining))
         };
         voter_sets(members).iter().any(|voters| {
             let here = || voters.iter().filter(|id| has(**id));
@@ -494,11 +486,7 @@ impl Oracle<'_> {
         let Operation::Write(write) = operation else {
             return false;
         };
-        let mut committed = self
-            .diary
-            .committed
-            .iter()
-            .filter(|(.., entry)| written(entry) == Some(write));
+        let mut committed = self.diary.committed.iter().filter(|(.., entry)| written(entry) == Some(write));
         committed.any(|(_, _, entry)| match detour {
             Detour::Survived => self.any(|leader| leader.role == Role::Leader && leader.term > entry.term),
             Detour::InTime(shortage) => self.lacks_majority(shortage),
@@ -557,8 +545,7 @@ impl Oracle<'_> {
     }
 
     fn window(&self, id: NodeId) -> impl Iterator<Item = Option<&State>> {
-        self.truth
-            .during(id, Instant(self.at.0.saturating_sub(self.late.0)), self.at)
+        self.truth.during(id, Instant(self.at.0.saturating_sub(self.late.0)), self.at)
     }
 
     fn has(&self, id: NodeId, holds: impl Fn(&State) -> bool) -> bool {
@@ -590,9 +577,7 @@ impl Oracle<'_> {
     /// Reports whether a step of a node at exactly this instant made this change.
     fn changes(&self, id: NodeId, holds: impl Fn(&State, &State) -> bool) -> bool {
         let states: Vec<_> = self.truth.during(id, self.at, self.at).collect();
-        states
-            .windows(2)
-            .any(|pair| matches!(pair, [Some(before), Some(now)] if holds(before, now)))
+        states.windows(2).any(|pair| matches!(pair, [Some(before), Some(now)] if holds(before, now)))
     }
 
     /// Reports whether a node made this decision when it resumed. It then handles all that has waited in one step, so its
@@ -603,9 +588,7 @@ impl Oracle<'_> {
 
     /// Reports whether a node has handled several messages in one step at this instant, so that its states between them are unknown.
     fn takes_several_messages(&self, id: NodeId) -> bool {
-        let received = self
-            .events_of(id)
-            .filter(|event| matches!(event, NodeEvent::Received { .. }));
+        let received = self.events_of(id).filter(|event| matches!(event, NodeEvent::Received { .. }));
         self.is_batched && received.count() > 1
     }
 
@@ -618,16 +601,13 @@ impl Oracle<'_> {
     }
 
     fn events_of(&self, id: NodeId) -> impl Iterator<Item = &NodeEvent> {
-        let now = self
-            .events_from(self.at)
-            .filter(move |(at, node, _)| (*at, *node) == (self.at, id));
+        let now = self.events_from(self.at).filter(move |(at, node, _)| (*at, *node) == (self.at, id));
         now.map(|(.., event)| event)
     }
 
     /// Reports whether a node made this decision at exactly this instant. Some decisions leave no trace in its state.
     fn decides(&self, id: NodeId, is: impl Fn(&Event) -> bool) -> bool {
-        self.events_of(id)
-            .any(|reported| matches!(reported, NodeEvent::Raft(event) if is(event)))
+        self.events_of(id).any(|reported| matches!(reported, NodeEvent::Raft(event) if is(event)))
     }
 }
 

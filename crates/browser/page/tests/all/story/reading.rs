@@ -72,10 +72,7 @@ fn each_sentence_stays_for_a_quarter_of_a_second_a_word() {
     with_an_item(1, |stage, _| {
         crash_leader(stage);
         let (story, election) = (stage.story(), last_action(stage.story()));
-        let place = |told| Place {
-            episode: election.number,
-            told,
-        };
+        let place = |told| Place { episode: election.number, told };
         let at_pace = |tempo: Tempo| move |told: &Sentence| tempo.wait_ms(&told.claim.to_string());
         let (mut reader, mut wall_ms) = (Reader::new(place(0)), 0.0);
         for (told, sentence) in (1..).zip(&election.sentences) {
@@ -102,10 +99,7 @@ fn each_sentence_stays_for_a_quarter_of_a_second_a_word() {
 #[test]
 fn steps_visit_every_sentence_also_those_of_one_instant() {
     with_an_item(1, |stage, _| {
-        let follower = stage
-            .cluster
-            .nodes()
-            .find(|node| node.id != stage.cluster.leader().unwrap().id);
+        let follower = stage.cluster.nodes().find(|node| node.id != stage.cluster.leader().unwrap().id);
         let crash = Suggestion::Crash(follower.unwrap().id);
         follow(stage, &crash);
         let story = stage.story();
@@ -129,16 +123,8 @@ fn each_of_several_quick_pushes_has_a_heading_and_one_ending() {
         stage.run(REST);
         for (item, episode) in (1..=4).rev().zip(stage.story().episodes().iter().rev()) {
             assert_eq!(episode.heading, format!("You pushed {item}"));
-            let all = stage
-                .story()
-                .episodes()
-                .iter()
-                .flat_map(|it| &it.sentences)
-                .map(|told| told.claim.to_string());
-            let endings = [
-                format!("“push {item}” is done."),
-                format!("{item} joins the queue on five nodes."),
-            ];
+            let all = stage.story().episodes().iter().flat_map(|it| &it.sentences).map(|told| told.claim.to_string());
+            let endings = [format!("“push {item}” is done."), format!("{item} joins the queue on five nodes.")];
             assert_eq!(all.filter(|it| endings.contains(it)).count(), 1, "{episode:?}");
         }
     });

@@ -47,13 +47,11 @@ impl RecordedTruth {
         let at = episode.sentences[position].at;
         let earlier_rules = journal.setup_at(just_before(at)).map_or(rules, |setup| setup.rules);
         // In the instant of a sentence, a call can go on to another node and a branch can change the rules, before or after it.
-        [(at, rules), (just_before(at), rules), (at, earlier_rules)]
-            .into_iter()
-            .any(|(asked_until, rules)| {
-                self.diary.rules = rules;
-                self.read_journal(journal, at, asked_until);
-                self.confirms_with_calls(episode, position, journal)
-            })
+        [(at, rules), (just_before(at), rules), (at, earlier_rules)].into_iter().any(|(asked_until, rules)| {
+            self.diary.rules = rules;
+            self.read_journal(journal, at, asked_until);
+            self.confirms_with_calls(episode, position, journal)
+        })
     }
 
     fn confirms_with_calls(&mut self, episode: &Episode, position: usize, journal: &Journal) -> bool {
@@ -71,13 +69,7 @@ impl RecordedTruth {
         let mut all_cuts = cuts_during(journal, sentence.at);
         // A later click of the same instant can add a node, whose open links join the sides.
         let ids = Vec::from_iter(self.diary.truth.ids());
-        let is_new = |id: &NodeId| {
-            self.diary
-                .truth
-                .life(*id)
-                .get(1)
-                .is_some_and(|(at, _)| *at == sentence.at)
-        };
+        let is_new = |id: &NodeId| self.diary.truth.life(*id).get(1).is_some_and(|(at, _)| *at == sentence.at);
         let of_new = ids
             .iter()
             .filter(|id| is_new(id))

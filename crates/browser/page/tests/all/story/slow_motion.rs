@@ -52,9 +52,7 @@ fn watch(stage: &mut Stage, action: ToldAct) -> Watched {
     let own = messages.into_values().filter(|(_, flight)| flight.sent >= instants[0]);
     Watched {
         seconds: seconds(Instant(0), Instant::NEVER),
-        messages: own
-            .map(|(word, flight)| (word, seconds(flight.sent, flight.ends)))
-            .collect(),
+        messages: own.map(|(word, flight)| (word, seconds(flight.sent, flight.ends))).collect(),
     }
 }
 
@@ -82,10 +80,7 @@ fn a_push_and_an_election_take_the_time_that_an_eye_needs() {
         shows(&push, &["store 42", "stored", "committed"]);
         shows(&election, &["pre-vote?", "would vote", "vote for me?", "yes", "I lead"]);
         let all = push.messages.iter().chain(&election.messages);
-        too_fast.extend(
-            all.filter(|(_, seconds)| *seconds < 0.4)
-                .map(|message| (seed, message.clone())),
-        );
+        too_fast.extend(all.filter(|(_, seconds)| *seconds < 0.4).map(|message| (seed, message.clone())));
         pushes.push(push.seconds);
         elections.push(election.seconds);
     }
@@ -157,35 +152,21 @@ fn a_push_survives_the_crash_of_its_leader_in_every_election() {
         let crash_leader = |stage: &mut Stage| {
             watch(stage, ToldAct::Crash(stage.cluster.leader().unwrap().id));
             stage.run(REST);
-            let episode = stage
-                .story()
-                .episodes()
-                .iter()
-                .rfind(|it| !it.heading.is_empty())
-                .unwrap();
+            let episode = stage.story().episodes().iter().rfind(|it| !it.heading.is_empty()).unwrap();
             let sentences: Vec<String> = episode.sentences.iter().map(|it| it.claim.to_string()).collect();
             sentences.join(" ")
         };
         let story = crash_leader(&mut stage);
         assert!(story.contains("gets 3 of 5 votes"), "seed {seed}: {story}");
-        assert!(
-            story.ends_with("Nothing is lost: 42 is on four nodes."),
-            "seed {seed}: {story}"
-        );
+        assert!(story.ends_with("Nothing is lost: 42 is on four nodes."), "seed {seed}: {story}");
         let (qid, item) = (QueueId(1), 7);
         stage.act([ToldAct::Call(Operation::Write(Write::Push { qid, item }))]);
         // From before the leader has the entry until just before the first answer of a follower.
         stage.run(Duration(seed * 70));
         let story = crash_leader(&mut stage);
         let endings = ["Your client resent 7", "already had 7", "lacked 7", "“push 7” is done"];
-        assert!(
-            endings.iter().any(|ending| story.contains(ending)),
-            "seed {seed}: {story}"
-        );
-        assert!(
-            story.ends_with("Nothing is lost: 42 and 7 are on three nodes."),
-            "seed {seed}: {story}"
-        );
+        assert!(endings.iter().any(|ending| story.contains(ending)), "seed {seed}: {story}");
+        assert!(story.ends_with("Nothing is lost: 42 and 7 are on three nodes."), "seed {seed}: {story}");
     }
 }
 
@@ -200,10 +181,7 @@ fn the_story_waits_for_stretched_timers() {
         let leader = stage.cluster.leader().unwrap().id;
         let stretch = |stage: &Stage| {
             let followers = stage.cluster.nodes().filter(|node| node.id != leader);
-            followers
-                .filter_map(|node| Some(node.status.as_ref()?.stretch_tenths))
-                .min()
-                .unwrap()
+            followers.filter_map(|node| Some(node.status.as_ref()?.stretch_tenths)).min().unwrap()
         };
         for _ in 0..12 {
             // Just too short for a timeout.
@@ -218,16 +196,8 @@ fn the_story_waits_for_stretched_timers() {
         let seconds = watch(&mut stage, ToldAct::Crash(leader)).seconds;
         assert!(seconds <= 10.0, "seed {seed}: {seconds} s");
         let episode = stage.story().episodes().iter().rfind(|it| !it.heading.is_empty());
-        let sentences: Vec<String> = episode
-            .unwrap()
-            .sentences
-            .iter()
-            .map(|it| it.claim.to_string())
-            .collect();
-        assert!(
-            sentences.join(" ").contains("gets 3 of 5 votes"),
-            "seed {seed}: {sentences:?}"
-        );
+        let sentences: Vec<String> = episode.unwrap().sentences.iter().map(|it| it.claim.to_string()).collect();
+        assert!(sentences.join(" ").contains("gets 3 of 5 votes"), "seed {seed}: {sentences:?}");
         assert_eq!(stage.errors, Vec::<String>::new());
     }
 }

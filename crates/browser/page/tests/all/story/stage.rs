@@ -101,10 +101,7 @@ impl<'a> Stage<'a> {
             client_events: Vec::new(),
             cuts: vec![Default::default()],
             acted_on: None,
-            diary: Diary {
-                rules: scenario.settings.rules,
-                ..Diary::default()
-            },
+            diary: Diary { rules: scenario.settings.rules, ..Diary::default() },
             reports: BTreeMap::new(),
             busy: BTreeMap::new(),
             beside: None,
@@ -160,8 +157,7 @@ impl<'a> Stage<'a> {
                 && self.diary.truth.present(id).is_none()
             {
                 // The node refuses to start, or a planned fault crashes it in its next step.
-                self.live
-                    .take(self.page_now(), StoryInput::Act(Author::Page, ToldAct::Crash(id)));
+                self.live.take(self.page_now(), StoryInput::Act(Author::Page, ToldAct::Crash(id)));
             }
         }
         self.live.end_gesture();
@@ -180,10 +176,7 @@ impl<'a> Stage<'a> {
             }
             _ => self.live.act(
                 self.page_now(),
-                JournalAction {
-                    beside,
-                    ..JournalAction::new(ActionId(0), self.author, action.clone())
-                },
+                JournalAction { beside, ..JournalAction::new(ActionId(0), self.author, action.clone()) },
             ),
         };
         (self.changed, self.acted_on) = (now, action.node());
@@ -258,11 +251,7 @@ impl<'a> Stage<'a> {
             node.cut.extend(cut.then_some(to));
         });
         self.cuts.push((self.world.now(), self.diary.cuts.clone()));
-        UserAction::SetLink {
-            from,
-            to,
-            settings: LinkSettings { cut, ..self.link },
-        }
+        UserAction::SetLink { from, to, settings: LinkSettings { cut, ..self.link } }
     }
 
     /// Lets this time pass.
@@ -335,18 +324,10 @@ impl<'a> Stage<'a> {
                     boots.insert(node, recovery);
                     continue;
                 }
-                RunEventKind::Invoked {
-                    client,
-                    call,
-                    operation,
-                } => {
-                    self.client_events
-                        .push((self.page_now(), client, ClientEvent::Invoked(operation.clone())));
+                RunEventKind::Invoked { client, call, operation } => {
+                    self.client_events.push((self.page_now(), client, ClientEvent::Invoked(operation.clone())));
                     if let Some(id) = self.submitting {
-                        self.live.take(
-                            self.page_now(),
-                            StoryInput::Record(Record::Begun(id, client, operation)),
-                        );
+                        self.live.take(self.page_now(), StoryInput::Record(Record::Begun(id, client, operation)));
                     }
                     self.confined.insert(client, self.submitting.and(self.beside));
                     self.busy.insert(client, (call, self.submitting.take()));
@@ -368,9 +349,7 @@ impl<'a> Stage<'a> {
             };
             if let Some((_, Some(id))) = self.busy.remove(&client).filter(|(busy, _)| *busy == call) {
                 let called = self.diary.calls.iter_mut().find(|called| called.id == id);
-                called
-                    .into_iter()
-                    .for_each(|called| called.result = Some((now, result)));
+                called.into_iter().for_each(|called| called.result = Some((now, result)));
                 has_news = true;
             }
         }
@@ -388,15 +367,11 @@ impl<'a> Stage<'a> {
     }
 
     fn note_client(&mut self, client: u16, event: ClientEvent) {
-        let is_new = self
-            .client_events
-            .iter()
-            .rfind(|(_, own, _)| *own == client)
-            .is_none_or(|(.., last)| *last != event);
+        let is_new =
+            self.client_events.iter().rfind(|(_, own, _)| *own == client).is_none_or(|(.., last)| *last != event);
         self.client_events.push((self.page_now(), client, event.clone()));
         if is_new && let Some((_, Some(_))) = self.busy.get(&client) {
-            self.live
-                .take(self.page_now(), StoryInput::Record(Record::Client(client, event)));
+            self.live.take(self.page_now(), StoryInput::Record(Record::Client(client, event)));
         }
     }
 
@@ -406,8 +381,7 @@ impl<'a> Stage<'a> {
         if recovery.is_some() {
             self.diary.record(now, id, None);
         }
-        self.diary
-            .record(now, id, self.world.nodes().find(|node| node.view().id == id));
+        self.diary.record(now, id, self.world.nodes().find(|node| node.view().id == id));
         let life = self.diary.truth.life(id);
         let before = life[life.len() - 2].1.as_ref();
         if self.sight.processes.is_some_and(|observed| id.0 > observed) {
@@ -441,11 +415,7 @@ impl<'a> Stage<'a> {
         if before.is_none() {
             reports.clear();
             let storage = match self.sight {
-                Sight {
-                    processes: Some(_),
-                    in_memory,
-                    ..
-                } => Storage::Process { pid: 1, in_memory },
+                Sight { processes: Some(_), in_memory, .. } => Storage::Process { pid: 1, in_memory },
                 Sight { in_memory: true, .. } => Storage::Memory { why: String::new() },
                 _ => Storage::Opfs,
             };
@@ -468,17 +438,9 @@ impl<'a> Stage<'a> {
         let has_same_log = before.is_some_and(|before| {
             std::rc::Rc::ptr_eq(&before.log, &state.log) && before.status.snapshot_index == status.snapshot_index
         });
-        let log = (!has_same_log).then(|| LogPatch {
-            from: status.snapshot_index.next(),
-            entries: state.log.to_vec(),
-        });
-        let report = Report {
-            now,
-            status: status.clone(),
-            events: node_events,
-            log,
-            queues: Some(state.queues.clone()),
-        };
+        let log = (!has_same_log).then(|| LogPatch { from: status.snapshot_index.next(), entries: state.log.to_vec() });
+        let report =
+            Report { now, status: status.clone(), events: node_events, log, queues: Some(state.queues.clone()) };
         // Each node is late by its own share of the time, so the reports of different nodes overtake each other.
         let due = now + Duration(self.sight.late.0 * (u64::from(id.0) % 3 + 1) / 3);
         let due = reports.back().map_or(due, |(earlier, _)| *earlier);
@@ -505,9 +467,7 @@ impl<'a> Stage<'a> {
         let now = self.world.now();
         self.live.take(to, StoryInput::Resumed(reason));
         self.note_setup();
-        self.checked
-            .values_mut()
-            .for_each(|told| told.retain(|sentence| sentence.at <= to));
+        self.checked.values_mut().for_each(|told| told.retain(|sentence| sentence.at <= to));
         self.check_sentences();
         self.diary.committed.retain(|(at, ..)| *at <= to);
         let is_open = |called: &Called| called.result.is_none_or(|(at, _)| at > to);
@@ -527,10 +487,7 @@ impl<'a> Stage<'a> {
     fn tell(&mut self) {
         let now = self.page_now();
         for (&id, reports) in &self.reports {
-            self.live.take(
-                now,
-                StoryInput::Reported(id, reports.front().map_or(now, |(_, report)| report.now)),
-            );
+            self.live.take(now, StoryInput::Reported(id, reports.front().map_or(now, |(_, report)| report.now)));
         }
         if self.live.tell(now) {
             self.check_sentences();
@@ -572,10 +529,7 @@ impl<'a> Stage<'a> {
     fn check_sentences(&mut self) {
         for episode in self.live.teller.story.episodes().iter().rev().take(8) {
             let checked = self.checked.remove(&episode.number).unwrap_or_default();
-            assert!(
-                episode.sentences.starts_with(&checked),
-                "{checked:?} has become {episode:?}"
-            );
+            assert!(episode.sentences.starts_with(&checked), "{checked:?} has become {episode:?}");
             for (position, sentence) in episode.sentences.iter().enumerate().skip(checked.len()) {
                 let claim = &sentence.claim;
                 // The story can be behind the links.
@@ -591,8 +545,7 @@ impl<'a> Stage<'a> {
                 }
                 if !is_true {
                     let (title, began) = (&episode.title, episode.began);
-                    self.errors
-                        .push(format!("at {} in “{title}” of {began}: {claim:?}", sentence.at));
+                    self.errors.push(format!("at {} in “{title}” of {began}: {claim:?}", sentence.at));
                 }
                 if let Some(cost) = episode.cost(position) {
                     if !self.oracle(episode.began, sentence.at).confirms_cost(claim, cost, 0) {
@@ -611,10 +564,7 @@ impl<'a> Stage<'a> {
         }
         let recent = self.story().episodes().iter().rev().take(8).rev();
         assert!(
-            recent
-                .clone()
-                .flat_map(|it| &it.sentences)
-                .is_sorted_by_key(|told| told.at),
+            recent.clone().flat_map(|it| &it.sentences).is_sorted_by_key(|told| told.at),
             "{:#?}",
             Vec::from_iter(recent)
         );
@@ -623,19 +573,14 @@ impl<'a> Stage<'a> {
 
 /// Returns the name of a variant.
 pub(super) fn kind(value: &dyn std::fmt::Debug) -> String {
-    format!("{value:?}")
-        .chars()
-        .take_while(char::is_ascii_alphabetic)
-        .collect()
+    format!("{value:?}").chars().take_while(char::is_ascii_alphabetic).collect()
 }
 
 /// Returns the actions that cut all links of a node.
 pub(super) fn isolation(cluster: &Cluster, id: NodeId) -> Vec<ToldAct> {
     let peers = cluster.members().into_iter().filter(|peer| *peer != id);
     let directions = peers.flat_map(|peer| [(id, peer), (peer, id)]);
-    directions
-        .map(|(from, to)| ToldAct::Link { from, to, cut: true })
-        .collect()
+    directions.map(|(from, to)| ToldAct::Link { from, to, cut: true }).collect()
 }
 
 /// Returns the actions that cut these nodes off from all others.
@@ -647,9 +592,7 @@ pub(super) fn split(cluster: &Cluster, side: &[NodeId]) -> Vec<ToldAct> {
 
 /// Returns the actions that repair all links.
 pub(super) fn repair(cluster: &Cluster) -> Vec<ToldAct> {
-    let cuts = cluster
-        .nodes()
-        .flat_map(|node| node.cut.iter().map(|to| (node.id, *to)));
+    let cuts = cluster.nodes().flat_map(|node| node.cut.iter().map(|to| (node.id, *to)));
     cuts.map(|(from, to)| ToldAct::Link { from, to, cut: false }).collect()
 }
 

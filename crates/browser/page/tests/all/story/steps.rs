@@ -60,11 +60,7 @@ fn visit(seed: u64, rules: Rules, play: impl FnOnce(&mut Stage), then: impl FnOn
 
 /// Draws the slide of an episode. Returns its texts, and the number of marked entries.
 fn slide(tab: &mut Tab, episode: &Episode) -> (String, usize) {
-    let passage = Passage {
-        run: LIVE,
-        sentences: episode.sentences.clone(),
-        ..Passage::default()
-    };
+    let passage = Passage { run: LIVE, sentences: episode.sentences.clone(), ..Passage::default() };
     let claims = episode.sentences.iter().map(|told| told.claim.clone());
     let frames = Vec::from_iter(claims.zip(stills(tab, &passage)));
     let (mut texts, mut marks) = (Vec::new(), 0);
@@ -79,9 +75,7 @@ fn slide(tab: &mut Tab, episode: &Episode) -> (String, usize) {
 
 fn episode_with<'a>(stage: &'a Stage, name: &str) -> &'a Episode {
     let all = stage.story().episodes();
-    let found = all
-        .iter()
-        .find(|it| it.sentences.iter().any(|told| kind(&told.claim) == name));
+    let found = all.iter().find(|it| it.sentences.iter().any(|told| kind(&told.claim) == name));
     found.unwrap_or_else(|| panic!("no {name} in {:#?}", Vec::from_iter(all.iter().map(text))))
 }
 
@@ -93,10 +87,7 @@ fn a_replaced_leader_completes_a_commit_and_the_cluster_is_not_said_to_wait() {
             let [old, new, third, fourth, fifth] = from_leader(stage);
             settle(stage, push(42));
             stage.act([third, fourth, fifth].into_iter().flat_map(|id| link(old, id, true)));
-            assert_eq!(
-                text(last_action(stage.story())),
-                format!("{old} now exchanges messages only with {new}.")
-            );
+            assert_eq!(text(last_action(stage.story())), format!("{old} now exchanges messages only with {new}."));
             stage.beside = Some(old);
             stage.act(push(7));
             stage.run(Duration::from_millis(40));
@@ -111,10 +102,7 @@ fn a_replaced_leader_completes_a_commit_and_the_cluster_is_not_said_to_wait() {
             );
             let story = text(episode_with(stage, "Commits"));
             let whole = Vec::from_iter(stage.story().episodes().iter().map(text)).join("\n");
-            assert!(
-                story.contains(&expected) && !story.contains("waits"),
-                "seed {seed}: {whole}"
-            );
+            assert!(story.contains(&expected) && !story.contains("waits"), "seed {seed}: {whole}");
             assert!(!by_person || story.contains("“push 7” "), "seed {seed}: {whole}");
             assert!(!whole.contains("it can commit nothing"), "seed {seed}: {whole}");
         };
@@ -147,11 +135,7 @@ fn a_stale_read_is_told_with_the_write_that_it_misses() {
         };
         visit(seed, Rules::without(rule), play, |stage, tab| {
             if rule == rules[0] {
-                assert!(
-                    slide(tab, episode_with(stage, "ReadsStale"))
-                        .0
-                        .contains("outdated copy")
-                );
+                assert!(slide(tab, episode_with(stage, "ReadsStale")).0.contains("outdated copy"));
             }
         });
     }
@@ -238,12 +222,7 @@ fn the_story_of_the_way_to_given_logs_rebuilds_them() {
         let row = |id: NodeId| usize::from(id.0) - 1;
         for sentence in told.episodes.iter().flat_map(|episode| &episode.sentences) {
             match sentence.claim {
-                Claim::Adds {
-                    leader,
-                    first,
-                    last,
-                    term,
-                } => {
+                Claim::Adds { leader, first, last, term } => {
                     assert_eq!(rebuilt[row(leader)].len() as u64 + 1, first.0);
                     rebuilt[row(leader)].resize(last.0 as usize, term.0.to_string());
                 }
@@ -265,16 +244,12 @@ fn each_sentence_about_a_single_step_is_true_with_and_without_a_rule() {
     for seed in 0..sweep::size(4, 100) {
         let (mut dice, mut scenario) = (Dice::new(seed), calm(3 + seed as u8 % 3, Features::NONE));
         scenario.settings.timing = sim::SLOW_TIMING;
-        scenario.settings.rules = rules
-            .get(seed as usize % 4)
-            .map_or(Rules::default(), |it| Rules::without(*it));
+        scenario.settings.rules = rules.get(seed as usize % 4).map_or(Rules::default(), |it| Rules::without(*it));
         let mut stage = Stage::new(&scenario, Sight::default());
         stage.author = Author::Script;
         for _ in 0..30 {
             let fired = dice.node(&stage.cluster, |node| node.is_up() && !node.paused);
-            let acts = fired
-                .filter(|_| dice.below(2) == 0)
-                .map(|id| vec![ToldAct::FireTimer(id)]);
+            let acts = fired.filter(|_| dice.below(2) == 0).map(|id| vec![ToldAct::FireTimer(id)]);
             stage.act(acts.or_else(|| dice.gesture(&stage.cluster)).unwrap_or_default());
             stage.run(Duration::from_millis(dice.below(70)));
         }
@@ -288,34 +263,20 @@ fn each_sentence_about_a_single_step_is_true_with_and_without_a_rule() {
 
 #[test]
 fn each_episode_of_a_run_that_breaks_a_guarantee_tells_something() {
-    let few = [
-        Rule::TruncateOnlyOnConflict,
-        Rule::ConfirmLeadershipBeforeRead,
-        Rule::CheckPreviousEntry,
-    ];
+    let few = [Rule::TruncateOnlyOnConflict, Rule::ConfirmLeadershipBeforeRead, Rule::CheckPreviousEntry];
     for &rule in sweep::size(&few[..], Rule::ALL) {
         let verdict = recorder::verdict_without(rule, |_| true).unwrap();
         let Some(found) = verdict.finding() else { continue };
-        let (mut tab, name, bytes) = (
-            tab(),
-            rule.name().to_owned(),
-            sim::file::write(&found.scenario).unwrap(),
-        );
+        let (mut tab, name, bytes) = (tab(), rule.name().to_owned(), sim::file::write(&found.scenario).unwrap());
         tab.send(ToRecorder::OpenFile { name, bytes });
         let told = crate::sharing::story(&mut tab);
         let whole = crate::told_runs::text(&told);
         assert!(!whole.contains(&Claim::Pending.to_string()), "{rule:?}: {whole}");
         let is_about_reads = rule.name().contains("read") || rule == Rule::OnlyAcceptanceConfirms;
         assert!(!is_about_reads || whole.contains("outdated copy"), "{whole}");
-        assert!(
-            rule != Rule::CheckPreviousEntry || whole.contains("in the wrong place"),
-            "{whole}"
-        );
+        assert!(rule != Rule::CheckPreviousEntry || whole.contains("in the wrong place"), "{whole}");
         if rule == Rule::ConfirmLeadershipBeforeRead {
-            assert!(
-                !whole.contains("earlier requests"),
-                "each of its few calls is told: {whole}"
-            );
+            assert!(!whole.contains("earlier requests"), "each of its few calls is told: {whole}");
         }
     }
 }
@@ -326,11 +287,7 @@ fn the_first_push_and_the_first_crash_stay_short_and_know_their_cost() {
         let pushed = last_action(stage.story());
         assert_eq!(pushed.sentences.len(), 3, "seed {seed}: {}", text(pushed));
         // Four copies, at least two confirmations, and the answers to one heartbeat.
-        assert!(
-            pushed.cost(1).is_some_and(|cost| (6..=12).contains(&cost.messages)),
-            "{:?}",
-            pushed.cost(1)
-        );
+        assert!(pushed.cost(1).is_some_and(|cost| (6..=12).contains(&cost.messages)), "{:?}", pushed.cost(1));
 
         follow(stage, &Suggestion::CrashLeader(from_leader(stage)[0]));
         let crashed = last_action(stage.story());
@@ -340,11 +297,7 @@ fn the_first_push_and_the_first_crash_stay_short_and_know_their_cost() {
         let is_tie = text(crashed).contains("had no winner");
         let most = 5 + has("Competes") + has("Loses") + has("Refuses") + usize::from(is_tie);
         assert!(kinds.len() <= most, "seed {seed}: {kinds:?}");
-        assert!(
-            crashed
-                .cost(kinds.iter().position(|kind| kind == "Wins").unwrap())
-                .is_some()
-        );
+        assert!(crashed.cost(kinds.iter().position(|kind| kind == "Wins").unwrap()).is_some());
         check_texts(&stage.texts);
     });
 }
@@ -355,16 +308,9 @@ fn a_picture_takes_an_instant_without_a_sentence() {
     let request = story::requests::EpisodeRequest::Stills(LIVE, vec![at]);
     let stills: Vec<story::requests::Still> = node::codec::decode(&tab.ask(&request)).unwrap();
     let frames = Vec::from_iter(stills.into_iter().map(|still| (None, still)));
-    let texts = strip(&frames, Detail::Plain, &str::to_owned)
-        .shapes
-        .into_iter()
-        .filter_map(|shape| match shape {
-            Shape::Text { text, .. } => Some(text),
-            Shape::Box { .. } => None,
-        });
-    assert!(
-        Vec::from_iter(texts)
-            .join(" ")
-            .contains("(a) 0.812345 s: Node 1 leads.")
-    );
+    let texts = strip(&frames, Detail::Plain, &str::to_owned).shapes.into_iter().filter_map(|shape| match shape {
+        Shape::Text { text, .. } => Some(text),
+        Shape::Box { .. } => None,
+    });
+    assert!(Vec::from_iter(texts).join(" ").contains("(a) 0.812345 s: Node 1 leads."));
 }

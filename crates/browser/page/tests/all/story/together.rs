@@ -15,12 +15,7 @@ pub(super) fn contradiction(claim: &Claim, cluster: &Cluster, now: Instant) -> O
     let is_held = why(cluster, now, None).is_none_or(|explanation| explanation.held);
     let agrees = match *claim {
         Claim::NoMajority(shortage) => {
-            [
-                Headline::NoMajority(shortage),
-                Headline::FewVoters(shortage),
-                Headline::Starting,
-            ]
-            .contains(&headline)
+            [Headline::NoMajority(shortage), Headline::FewVoters(shortage), Headline::Starting].contains(&headline)
                 && !status.is_available
                 && is_held
         }
@@ -43,10 +38,5 @@ pub(super) fn contradiction(claim: &Claim, cluster: &Cluster, now: Instant) -> O
         _ => true,
     };
     let word = claim.actor().and_then(word_at);
-    (!agrees).then(|| {
-        format!(
-            "{claim:?} beside {headline:?}, “{}”, {word:?}, held: {is_held}",
-            status.text
-        )
-    })
+    (!agrees).then(|| format!("{claim:?} beside {headline:?}, “{}”, {word:?}, held: {is_held}", status.text))
 }

@@ -29,10 +29,7 @@ fn prepare(stage: &mut Stage) -> Vec<NodeSegment> {
     let founding = stage.world.take_segments();
     set_network(stage, &Settings::default());
     let create = Write::CreateQueue { label: Label(7) };
-    let push = Write::Push {
-        qid: QueueId(1),
-        item: 42,
-    };
+    let push = Write::Push { qid: QueueId(1), item: 42 };
     for write in [create, push] {
         stage.run(REST);
         stage.act([ToldAct::Call(Operation::Write(write))]);
@@ -67,10 +64,7 @@ fn visit(seed: u64, kinds: &mut BTreeSet<String>) -> Vec<String> {
     scenario.settings.seed = seed;
     scenario.settings.delay_us = 0;
     scenario.settings.jitter_us = 0;
-    let sight = Sight {
-        late: Duration::from_millis([3, 40, 0][seed as usize % 3]),
-        ..Sight::default()
-    };
+    let sight = Sight { late: Duration::from_millis([3, 40, 0][seed as usize % 3]), ..Sight::default() };
     let mut stage = Stage::new(&scenario, sight);
     let is_page_ahead = seed % 4 == 3;
     stage.skew = [Duration(5_000), Duration(40), Duration(0), Duration(0)][seed as usize % 4];

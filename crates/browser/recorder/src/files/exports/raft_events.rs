@@ -24,9 +24,7 @@ pub struct RaftEvents<W> {
 
 impl<W: Write> Exporter for RaftEvents<W> {
     fn write_event(&mut self, event: &RunEvent) -> io::Result<()> {
-        self.records(event)
-            .iter()
-            .try_for_each(|record| record.write(&mut self.out))
+        self.records(event).iter().try_for_each(|record| record.write(&mut self.out))
     }
 
     fn finish(&mut self) -> io::Result<()> {
@@ -37,11 +35,7 @@ impl<W: Write> Exporter for RaftEvents<W> {
 impl<W> RaftEvents<W> {
     /// Writes a run with these boots to `out`.
     pub fn new(out: W, boots: &Boots) -> RaftEvents<W> {
-        let emptied = boots
-            .iter()
-            .filter(|(_, boot)| boot.has_lost_data)
-            .map(|(boot, _)| *boot)
-            .collect();
+        let emptied = boots.iter().filter(|(_, boot)| boot.has_lost_data).map(|(boot, _)| *boot).collect();
         let faults = BTreeMap::new();
         RaftEvents { out, emptied, faults }
     }
@@ -50,20 +44,12 @@ impl<W> RaftEvents<W> {
     pub(crate) fn records(&mut self, event: &RunEvent) -> Vec<Record> {
         let of = |node: &dyn ToString, kind| Record::new(event.at.0, &node.to_string(), kind);
         let of_cluster = |kind, text: Option<String>| Record { text, ..of(&"", kind) };
-        let answer = |client: &u16, outcome| Record {
-            outcome: Some(outcome),
-            ..of(&format!("c{client}"), "return")
-        };
+        let answer = |client: &u16, outcome| Record { outcome: Some(outcome), ..of(&format!("c{client}"), "return") };
         match &event.what {
             RunEventKind::Changed { node, change } => of_change(change, |kind| of(node, kind)),
             RunEventKind::Reported { node, event: reported } => of_event(*node, reported, |kind| of(node, kind)),
-            RunEventKind::Started {
-                node, boot, recovery, ..
-            } => {
-                let start = Record {
-                    term: Some(recovery.hard_state.term.0),
-                    ..of(node, "start")
-                };
+            RunEventKind::Started { node, boot, recovery, .. } => {
+                let start = Record { term: Some(recovery.hard_state.term.0), ..of(node, "start") };
                 let wipe = self.emptied.contains(&(*node, *boot)).then(|| of(node, "wipe"));
                 wipe.into_iter().chain([start]).collect()
             }
@@ -100,38 +86,22 @@ pub(crate) fn role_of(role: Role) -> observed::Role {
 }
 
 fn of_change(change: &NodeChange, record: impl Fn(&'static str) -> Record) -> Vec<Record> {
-    let at_index = |kind, index: LogIndex| Record {
-        index: Some(index.0),
-        ..record(kind)
-    };
-    let entry = |(term, command): &(Term, String)| RecordedEntry {
-        term: Some(term.0),
-        command: Some(command.as_str().into()),
-    };
+    let at_index = |kind, index: LogIndex| Record { index: Some(index.0), ..record(kind) };
+    let entry =
+        |(term, command): &(Term, String)| RecordedEntry { term: Some(term.0), command: Some(command.as_str().into()) };
     let records = [
-        change.begins_epoch.then(|| Record {
-            node: "".into(),
-            ..record("reset")
-        }),
-        change.role.map(|(role, term)| Record {
-            role: Some(role_of(role)),
-            term: Some(term.0),
-            ..record("role")
-        }),
+        change.begins_epoch.then(|| Record { node: "".into(), ..record("reset") }),
+        change.role.map(|(role, term)| Record { role: Some(role_of(role)), term: Some(term.0), ..record("role") }),
         change.truncated.map(|index| at_index("truncate", index)),
-        change.snapshot.map(|(index, term)| Record {
-            entry_term: Some(term.0),
-            ..at_index("snapshot", index)
-        }),
+        change.snapshot.map(|(index, term)| Record { entry_term: Some(term.0), ..at_index("snapshot", index) }),
         change.appended.as_ref().map(|(index, entries)| Record {
             entries: Some(entries.iter().map(entry).collect()),
             ..at_index("append", *index)
         }),
         change.commit.map(|index| at_index("commit", index)),
-        change.applied.map(|(index, hash)| Record {
-            value: Some(format!("{hash:016x}").into()),
-            ..at_index("state", index)
-        }),
+        change
+            .applied
+            .map(|(index, hash)| Record { value: Some(format!("{hash:016x}").into()), ..at_index("state", index) }),
         change.forgets_vote.then(|| record("forget_vote")),
     ];
     records.into_iter().flatten().collect()
@@ -148,14 +118,10 @@ fn of_event(node: NodeId, event: &NodeEvent, record: impl Fn(&'static str) -> Re
     match event {
         NodeEvent::Raft(Event::BecameCandidate { term }) => vec![unsent_vote(node, term)],
         NodeEvent::Raft(Event::VoteGranted { candidate, term }) => vec![unsent_vote(*candidate, term)],
-        NodeEvent::Received { message } => vec![Record {
-            from: Some(message.from.to_string().into()),
-            id: id(message),
-            ..record("receive")
-        }],
-        NodeEvent::Sent {
-            message, to, summary, ..
-        } => {
+        NodeEvent::Received { message } => {
+            vec![Record { from: Some(message.from.to_string().into()), id: id(message), ..record("receive") }]
+        }
+        NodeEvent::Sent { message, to, summary, .. } => {
             let (kind, ok) = kind_of(summary);
             // From now on, no crash can take the vote back.
             let candidate = match summary {

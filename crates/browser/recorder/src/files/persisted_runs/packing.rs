@@ -71,12 +71,7 @@ impl Packing {
             starts.dedup();
             attempts.extend(starts.into_iter().map(|from| attempt(recording, tree, from, &previous)));
         }
-        Packing {
-            tree: tree.clone(),
-            root: Rc::clone(&root.identity),
-            previous,
-            attempts,
-        }
+        Packing { tree: tree.clone(), root: Rc::clone(&root.identity), previous, attempts }
     }
 
     /// Returns the files of the tree: the first attempt that fits into so many bytes, after the previous files that it cannot replace.
@@ -90,11 +85,7 @@ impl Packing {
             if let Ok(bytes) = run_file::write_in_steps(saved, yielder, 1.0).await
                 && length(&files) + bytes.len() <= room
             {
-                files.push(TreeFile {
-                    tree: part,
-                    root: self.root,
-                    bytes: Rc::new(bytes),
-                });
+                files.push(TreeFile { tree: part, root: self.root, bytes: Rc::new(bytes) });
                 return files;
             }
         }
@@ -138,17 +129,12 @@ fn attempt(recording: &Recording, tree: &Tree, from: Instant, previous: &[TreeFi
 /// Returns the files of the trees. The previous files keep their space, and the newest tree is the first to get some of the rest.
 pub(super) async fn pack(packings: Vec<Packing>, bytes_max: usize, yielder: &Yielder) -> Packed {
     let mut taken: usize = packings.iter().map(|packing| length(&packing.previous)).sum();
-    let mut packed = Packed {
-        files: Vec::new(),
-        is_partial: false,
-    };
+    let mut packed = Packed { files: Vec::new(), is_partial: false };
     for packing in packings.into_iter().rev() {
         let own = length(&packing.previous);
         taken -= own;
         let tree = packing.tree.clone();
-        let files = packing
-            .into_files(bytes_max.saturating_sub(taken).max(own), yielder)
-            .await;
+        let files = packing.into_files(bytes_max.saturating_sub(taken).max(own), yielder).await;
         taken += length(&files);
         packed.is_partial |= !is_whole(&tree, &files);
         packed.files.splice(..0, files);

@@ -36,10 +36,7 @@ impl RunFiles {
     /// Starts to restore the runs of the last visit. `files` has the contents of both files, as far as they exist.
     pub(crate) fn restore_earlier_runs(&mut self, recording: &mut Recording, files: Vec<Vec<u8>>) {
         let persisted = &mut self.persisted_runs;
-        let newest = files
-            .iter()
-            .filter_map(|file| visit::read(file))
-            .max_by_key(|(number, _)| *number);
+        let newest = files.iter().filter_map(|file| visit::read(file)).max_by_key(|(number, _)| *number);
         let (number, saved) = newest.unwrap_or_else(|| (0, set_aside(files)));
         if saved.is_empty() && number == 0 {
             persisted.is_open = true;
@@ -48,9 +45,8 @@ impl RunFiles {
         persisted.number = number;
         persisted.on_disk = number;
         let room = RESTORED_MAX.saturating_sub(recording.runs.len());
-        let task = Task::new("the runs of your last visit", |yielder| async move {
-            reopen(saved, room, &yielder).await
-        });
+        let task =
+            Task::new("the runs of your last visit", |yielder| async move { reopen(saved, room, &yielder).await });
         persisted.opening = Some(task);
     }
 
@@ -138,9 +134,9 @@ impl PersistedRuns {
             // Only a file that was set aside is no run file.
             Some(RunFileError::Foreign) => recording
                 .notify("The file with the runs of an earlier visit cannot be read. It stays saved.".to_owned()),
-            Some(why) => recording.notify(format!(
-                "Some runs of your last visit cannot be restored: {why}. They stay saved."
-            )),
+            Some(why) => {
+                recording.notify(format!("Some runs of your last visit cannot be restored: {why}. They stay saved."))
+            }
             None => {}
         }
         if recording.rollback.confirmation.is_none() {
@@ -159,10 +155,7 @@ fn set_aside(mut files: Vec<Vec<u8>>) -> Vec<KeptRoot> {
     if files.iter().map(Vec::len).sum::<usize>() > VISIT_BYTES_MAX {
         files.truncate(1);
     }
-    let root = |file| KeptRoot {
-        branched_from: None,
-        file,
-    };
+    let root = |file| KeptRoot { branched_from: None, file };
     files.into_iter().map(root).collect()
 }
 
@@ -224,9 +217,7 @@ fn fitting(roots: &[KeptRoot], counts: &[usize], mut room: usize) -> Vec<bool> {
     let mut families: Vec<usize> = Vec::new();
     let mut sizes = vec![0; roots.len()];
     for (position, root) in roots.iter().enumerate() {
-        let parent = root
-            .branched_from
-            .and_then(|(parent, ..)| families.get(parent as usize));
+        let parent = root.branched_from.and_then(|(parent, ..)| families.get(parent as usize));
         let family = parent.copied().unwrap_or(position);
         families.push(family);
         sizes[family] += counts[position];
@@ -249,10 +240,8 @@ async fn reopen(saved: Vec<KeptRoot>, room: usize, yielder: &Yielder) -> Reopene
         let file = run_file::read_in_steps(&root.file, yielder).await;
         files.push(file.map_err(|why| *failure = Some(why)).ok());
     }
-    let counts: Vec<usize> = files
-        .iter()
-        .map(|file| file.as_ref().map_or(0, |file| 1 + file.head.branches.len()))
-        .collect();
+    let counts: Vec<usize> =
+        files.iter().map(|file| file.as_ref().map_or(0, |file| 1 + file.head.branches.len())).collect();
     let fits = fitting(&saved, &counts, room);
     let mut all: Vec<Vec<Run>> = Vec::new();
     let mut count = 0;
@@ -280,10 +269,5 @@ async fn reopen(saved: Vec<KeptRoot>, room: usize, yielder: &Yielder) -> Reopene
         count += runs.len() as u32;
         all.push(runs);
     }
-    Reopened {
-        saved,
-        runs: all,
-        lacks_room: fits.contains(&false),
-        failures,
-    }
+    Reopened { saved, runs: all, lacks_room: fits.contains(&false), failures }
 }

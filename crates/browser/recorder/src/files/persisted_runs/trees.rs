@@ -35,9 +35,7 @@ pub(super) struct SavedState {
 
 /// Reports whether a run is saved with its node inputs. A branch is, if it leads to the live run and its parent was deleted.
 fn is_root(recording: &Recording, run: &Run) -> bool {
-    let has_parent = run
-        .branched_from
-        .is_some_and(|(parent, _)| recording.runs.contains_key(&parent));
+    let has_parent = run.branched_from.is_some_and(|(parent, _)| recording.runs.contains_key(&parent));
     run.branch.is_none() || !has_parent
 }
 
@@ -46,10 +44,7 @@ pub(super) fn with_branches<'a>(recording: &'a Recording, root: &'a Run) -> Vec<
     let mut tree = vec![root];
     // A branch always has a higher number than the branch that it continues from.
     for run in recording.runs.values().filter(|run| run.branch.is_some()) {
-        if run
-            .branched_from
-            .is_some_and(|(parent, _)| tree.iter().any(|known| known.id == parent))
-        {
+        if run.branched_from.is_some_and(|(parent, _)| tree.iter().any(|known| known.id == parent)) {
             tree.push(run);
         }
     }
@@ -75,10 +70,7 @@ fn tree_of(recording: &Recording, root: &Run) -> Option<Tree> {
     if runs.iter().all(is_only_watched) || runs.iter().all(is_recomputable) {
         return None;
     }
-    let forks = runs
-        .iter()
-        .filter_map(|run| run.branched_from)
-        .filter(|(parent, _)| *parent == root.id);
+    let forks = runs.iter().filter_map(|run| run.branched_from).filter(|(parent, _)| *parent == root.id);
     let mut used: BTreeSet<Instant> = root.notes.keys().copied().chain(forks.map(|(_, at)| at)).collect();
     let mut ends = [Instant(0), Instant::NEVER];
     if root.id == LIVE {
@@ -95,10 +87,5 @@ fn tree_of(recording: &Recording, root: &Run) -> Option<Tree> {
         end: if run.id == LIVE { ends[1] } else { run.end() },
         notes: run.notes.clone(),
     };
-    Some(Tree {
-        root: root.id,
-        ends,
-        used,
-        runs: runs.iter().map(saved_state).collect(),
-    })
+    Some(Tree { root: root.id, ends, used, runs: runs.iter().map(saved_state).collect() })
 }

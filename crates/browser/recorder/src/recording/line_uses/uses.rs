@@ -72,9 +72,7 @@ impl Uses {
     /// Returns the number of instants up to `until` that used a line.
     pub(super) fn count(&self, line: Line, until: Instant) -> u64 {
         let blocks = self.blocks(line, Instant(0), until);
-        blocks
-            .map(|(number, block)| within(number, &block.firsts, Instant(0), until).len() as u64)
-            .sum()
+        blocks.map(|(number, block)| within(number, &block.firsts, Instant(0), until).len() as u64).sum()
     }
 
     /// Returns the instants between two others that used a line, in order.
@@ -95,11 +93,7 @@ impl Uses {
         let mut nodes = BTreeSet::new();
         for (number, block) in self.blocks(line, from, until) {
             for uses in [&block.firsts, &block.others] {
-                nodes.extend(
-                    within(number, uses, from, until)
-                        .iter()
-                        .map(|packed| NodeId(*packed as u8)),
-                );
+                nodes.extend(within(number, uses, from, until).iter().map(|packed| NodeId(*packed as u8)));
             }
         }
         nodes.into_iter().collect()

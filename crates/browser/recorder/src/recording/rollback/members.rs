@@ -43,11 +43,7 @@ impl Recording {
         for member in &mut resumed {
             under_way.iter().for_each(|act| complete(member, act));
         }
-        let nodes = moment
-            .nodes
-            .into_iter()
-            .zip(down)
-            .map(|((_, node), last)| node.or(last));
+        let nodes = moment.nodes.into_iter().zip(down).map(|((_, node), last)| node.or(last));
         let mut nodes = Vec::from_iter(nodes);
         for (node, own) in nodes.iter_mut().zip(&resumed) {
             if let Some(node) = node.as_mut().filter(|_| own.runs) {

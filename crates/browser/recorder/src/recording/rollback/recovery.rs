@@ -64,10 +64,7 @@ impl Recording {
     /// Recovers the live cluster without a question. Does nothing until the recorder knows that exactly these nodes run: the page asks again.
     pub(crate) fn recover_by_itself(&mut self, running: &[NodeId]) {
         let members = self.live_copies();
-        let known = members
-            .iter()
-            .filter(|(_, member)| member.runs)
-            .map(|(_, member)| member.id);
+        let known = members.iter().filter(|(_, member)| member.runs).map(|(_, member)| member.id);
         if known.eq(running.iter().copied()) {
             let _ = self.recover_live(&members);
         }
@@ -88,10 +85,7 @@ impl Recording {
         let plan = RecoveryPlan::of(&copies).filter(|plan| plan.is_needed);
         let plan = plan.ok_or("The cluster needs no recovery: the voters with data are a majority.")?;
         // The recovery would delete this disk. Its node may have joined later than any other log knows.
-        let unread = members
-            .iter()
-            .find(|(copy, _)| copy.is_none())
-            .map(|(_, member)| member.id);
+        let unread = members.iter().find(|(copy, _)| copy.is_none()).map(|(_, member)| member.id);
         match unread.filter(|_| self.shows_present()) {
             Some(id) => Err(format!("Start {id} first: its disk may have the best log.")),
             None => Ok(plan),
@@ -107,10 +101,7 @@ impl Recording {
             let (id, mut member) = (member.id, member.clone());
             // As after a reload, removed nodes start too. The page shows only the logs that nodes report, and then ends these Workers.
             (member.runs, member.paused, member.options.empty_disk) = (true, false, EmptyDisk::Wiped);
-            member.from = Some(Resume {
-                file: None,
-                state: None,
-            });
+            member.from = Some(Resume { file: None, state: None });
             logs.push((id, Some(plan.log_file(id, to.present))));
             nodes.push(member);
         }
@@ -149,8 +140,7 @@ impl Run {
         let is_wiped = |node: &Node| node.view().is_rejoining && node.options().empty_disk == EmptyDisk::Wiped;
         let best = RecoveryPlan::of(&running)?.source.view();
         let risk = Risk::of(best.configuration, |id| !tape.node(id).is_some_and(is_wiped));
-        risk.may_lose
-            .then(|| "most voters have lost their disks; answered operations may be gone".to_owned())
+        risk.may_lose.then(|| "most voters have lost their disks; answered operations may be gone".to_owned())
     }
 }
 

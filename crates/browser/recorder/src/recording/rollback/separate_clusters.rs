@@ -26,10 +26,7 @@ impl Recording {
             title: title.to_owned(),
             record,
             founders,
-            logs: logs
-                .into_iter()
-                .map(|(id, log)| (id, log.unwrap_or_default()))
-                .collect(),
+            logs: logs.into_iter().map(|(id, log)| (id, log.unwrap_or_default())).collect(),
         });
     }
 
@@ -50,29 +47,22 @@ impl Recording {
                     states: has_links.then_some((transition.at, transition.nodes)),
                 });
             }
-            Err(why) => self.notify(format!(
-                "The second cluster was not created, and nothing else was changed: {why}."
-            )),
+            Err(why) => {
+                self.notify(format!("The second cluster was not created, and nothing else was changed: {why}."))
+            }
         }
     }
 
     /// Has the page open a separate cluster, or its own one without a name.
     pub(crate) fn open_cluster(&mut self, cluster: Option<String>) {
-        self.out.push(FromRecorder::Open {
-            cluster: cluster.unwrap_or_default(),
-            down: Vec::new(),
-            states: None,
-        });
+        self.out.push(FromRecorder::Open { cluster: cluster.unwrap_or_default(), down: Vec::new(), states: None });
     }
 
     pub(crate) fn ask_delete(&mut self, cluster: String) {
         let Some(other) = self.rollback.clusters.iter().find(|other| other.name == cluster) else {
             return;
         };
-        let text = format!(
-            "The cluster “{}” and all data of its nodes will be deleted permanently.",
-            other.title
-        );
+        let text = format!("The cluster “{}” and all data of its nodes will be deleted permanently.", other.title);
         self.ask(ConfirmableAction::DeleteCluster(cluster), text);
     }
 

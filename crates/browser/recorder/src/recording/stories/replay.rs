@@ -47,10 +47,7 @@ impl Replay {
         };
         let (complete, mut count) = (reader.earliest().unwrap_or(until).min(until), 1);
         match segment {
-            TapeSegment::Began {
-                at,
-                origin: Origin::State(state),
-            } => {
+            TapeSegment::Began { at, origin: Origin::State(state) } => {
                 // A boot that cannot be rebuilt is left out: the node counts as down.
                 if let Ok(node) = Node::load(&state) {
                     self.begin(run, at, node);
@@ -81,15 +78,7 @@ impl Replay {
         }
         node.report_everything();
         if let Some(report) = report(run, &mut node, at) {
-            self.teller.hear(
-                at,
-                id,
-                if goes_on {
-                    NodeNews::Continued(report)
-                } else {
-                    NodeNews::Began(report)
-                },
-            );
+            self.teller.hear(at, id, if goes_on { NodeNews::Continued(report) } else { NodeNews::Began(report) });
         }
         self.nodes.insert(id, node);
     }
@@ -100,10 +89,8 @@ impl Replay {
         };
         for step in steps {
             if let Step::Take(at, input) = step {
-                let is_setting = matches!(
-                    input,
-                    NodeInput::SetTiming(_) | NodeInput::SetRules(_) | NodeInput::SetOptions(_)
-                );
+                let is_setting =
+                    matches!(input, NodeInput::SetTiming(_) | NodeInput::SetRules(_) | NodeInput::SetOptions(_));
                 node.handle_input(at, input, &mut outbox);
                 if is_setting && self.lacks_setup {
                     self.teller.add(at, setup_of(run, node));
@@ -129,10 +116,7 @@ fn setup_of(run: &Run, node: &Node) -> Record {
 fn report(run: &Run, node: &mut Node, at: Instant) -> Option<Box<Report>> {
     let mut report = node.take_report(at)?;
     if run.scenario.is_some() {
-        report
-            .events
-            .iter_mut()
-            .for_each(|(at, event)| restore_fate(run, *at, event));
+        report.events.iter_mut().for_each(|(at, event)| restore_fate(run, *at, event));
     }
     Some(Box::new(report))
 }
@@ -143,10 +127,7 @@ fn restore_fate(run: &Run, at: Instant, event: &mut NodeEvent) {
         && let Some(flight) = run.event_index.flight(*message, at)
     {
         *fate = match flight.end {
-            FlightEnd::Arrives | FlightEnd::Down => Fate::Arrives {
-                at_us: flight.ends.0,
-                again_at_us: None,
-            },
+            FlightEnd::Arrives | FlightEnd::Down => Fate::Arrives { at_us: flight.ends.0, again_at_us: None },
             FlightEnd::Lost | FlightEnd::Cut | FlightEnd::Held => Fate::Lost,
         };
     }

@@ -320,9 +320,7 @@ impl TimelineControl {
                  verdict for the reason."
             ))];
         }
-        vec![TimelineAction::NotFound(format!(
-            "There is no {what} {side} this instant."
-        ))]
+        vec![TimelineAction::NotFound(format!("There is no {what} {side} this instant."))]
     }
 
     /// Zooms in on an election until its messages lie apart, with its first requests at `began`. Never zooms out.
@@ -355,16 +353,11 @@ impl TimelineControl {
                 let wraps_around = subject.at() < from;
                 let mut actions = self.choose(subject, now);
                 if wraps_around {
-                    actions.push(TimelineAction::NotFound(
-                        "No more results: this is the first one again.".to_owned(),
-                    ));
+                    actions.push(TimelineAction::NotFound("No more results: this is the first one again.".to_owned()));
                 }
                 actions
             }
-            None => vec![TimelineAction::NotFound(format!(
-                "No event contains “{}”.",
-                self.searched
-            ))],
+            None => vec![TimelineAction::NotFound(format!("No event contains “{}”.", self.searched))],
         }
     }
 
@@ -378,11 +371,7 @@ impl TimelineControl {
         self.scene.viewport.stay();
         self.scene.viewport.show(at, now);
         // The instant comes first: selecting a message in flight at the present would stop time.
-        vec![
-            TimelineAction::Tip(None),
-            TimelineAction::Look(Some(at)),
-            TimelineAction::Choose(Some(subject)),
-        ]
+        vec![TimelineAction::Tip(None), TimelineAction::Look(Some(at)), TimelineAction::Choose(Some(subject))]
     }
 
     fn press(&mut self, id: i32, x: f64, y: f64, event_index: &EventIndex) {
@@ -392,21 +381,12 @@ impl TimelineControl {
             Hit::Overview(_) | Hit::Run(_) => Drag::Brush,
             _ => Drag::Playhead,
         };
-        self.pointers.push(Pointer {
-            id,
-            x,
-            travelled_px: 0.0,
-            drags,
-        });
+        self.pointers.push(Pointer { id, x, travelled_px: 0.0, drags });
     }
 
     fn moved(&mut self, id: i32, x: f64, y: f64, event_index: &EventIndex, now: Instant) -> Vec<TimelineAction> {
-        let others: Vec<f64> = self
-            .pointers
-            .iter()
-            .filter(|pointer| pointer.id != id)
-            .map(|pointer| pointer.x)
-            .collect();
+        let others: Vec<f64> =
+            self.pointers.iter().filter(|pointer| pointer.id != id).map(|pointer| pointer.x).collect();
         let Some(pointer) = self.pointers.iter_mut().find(|pointer| pointer.id == id) else {
             return self.hover(x, y, event_index);
         };
@@ -429,10 +409,7 @@ impl TimelineControl {
                 return vec![TimelineAction::Look(Some(at).filter(|at| *at < now))];
             }
             Drag::Brush => {
-                let (from, to) = (
-                    self.scene.overview_at(event_index, before),
-                    self.scene.overview_at(event_index, x),
-                );
+                let (from, to) = (self.scene.overview_at(event_index, before), self.scene.overview_at(event_index, x));
                 let begins = Instant((start.0 + to.0).saturating_sub(from.0));
                 self.scene.viewport.begin_at(begins, now);
             }
@@ -471,10 +448,7 @@ impl TimelineControl {
             // A message that has arrived is shown half-way, where a person can act on it.
             Hit::Subject(Subject::Flight(flight)) if flight.ends < now => {
                 let at = half_way(&flight);
-                vec![
-                    TimelineAction::Choose(Some(Subject::Flight(flight))),
-                    TimelineAction::Look(Some(at)),
-                ]
+                vec![TimelineAction::Choose(Some(Subject::Flight(flight))), TimelineAction::Look(Some(at))]
             }
             Hit::Subject(subject) => {
                 let at = match &subject {
@@ -483,15 +457,10 @@ impl TimelineControl {
                 };
                 vec![TimelineAction::Aim(at), TimelineAction::Choose(Some(subject))]
             }
-            Hit::Time(at) => vec![
-                TimelineAction::Choose(None),
-                TimelineAction::Look(Some(at).filter(|at| *at < now)),
-            ],
+            Hit::Time(at) => vec![TimelineAction::Choose(None), TimelineAction::Look(Some(at).filter(|at| *at < now))],
             Hit::Overview(at) => {
                 let span = self.scene.viewport.end().since(self.scene.viewport.start()).0;
-                self.scene
-                    .viewport
-                    .begin_at(Instant(at.0.saturating_sub(span / 2)), now);
+                self.scene.viewport.begin_at(Instant(at.0.saturating_sub(span / 2)), now);
                 Vec::new()
             }
             Hit::Run(run) => vec![TimelineAction::Tip(None), TimelineAction::Show(run)],
@@ -505,12 +474,7 @@ impl TimelineControl {
             Hit::Run(run) => return vec![TimelineAction::Name(run, x, y)],
             _ => None,
         };
-        let tip = subject.as_ref().map(|subject| Tip {
-            title: subject.title(),
-            when: subject.when(),
-            x,
-            y,
-        });
+        let tip = subject.as_ref().map(|subject| Tip { title: subject.title(), when: subject.when(), x, y });
         self.scene.hovered = subject;
         vec![TimelineAction::Tip(tip)]
     }
@@ -530,10 +494,7 @@ mod tests {
         let (mut control, crash, elected) = (TimelineControl::new(), Instant(5_000_000), Instant(5_400_000));
         control.scene.viewport.keep(crash, crash);
         // Time stands still between the sentences.
-        for (us, rate) in (crash.0..=elected.0)
-            .step_by(50_000)
-            .zip([0.01, 0.0].into_iter().cycle())
-        {
+        for (us, rate) in (crash.0..=elected.0).step_by(50_000).zip([0.01, 0.0].into_iter().cycle()) {
             control.follow_time(Instant(us), rate);
             assert!(control.scene.viewport.end() > Instant(us));
         }

@@ -113,9 +113,7 @@ impl Recording {
                 let run = self.run_at(self.run_shown(), subject.at());
                 InGeneral {
                     is_added: text.ends_with(&format!("({})", Source::FtQueue)),
-                    rules_off: self
-                        .rules_at(run, &run.checked_run.tape.cluster_at(subject.at()))
-                        .ablated(),
+                    rules_off: self.rules_at(run, &run.checked_run.tape.cluster_at(subject.at())).ablated(),
                     is_edited: !run.edits_at(subject.at()).is_empty(),
                     text,
                 }
@@ -142,9 +140,7 @@ impl Recording {
         if self.timeline.scene.chosen.is_some() {
             let listed = self.on_the_way().into_iter().flat_map(|all| all.messages);
             let mut sent = listed.filter_map(|(_, known)| (known.message == message).then_some(known.sent));
-            let flight = sent
-                .next()
-                .and_then(|sent| self.run_shown().event_index.flight(message, sent));
+            let flight = sent.next().and_then(|sent| self.run_shown().event_index.flight(message, sent));
             self.choose(flight.map(Subject::Flight));
             self.view.grabbed = Some((to, message));
         }
@@ -156,14 +152,11 @@ impl Recording {
         // The commit itself can put another configuration in force.
         let voters = run.event_index.voters(leader, Instant(at.0.saturating_sub(1)));
         run.happened_at(at).into_iter().find_map(|event| match event.what {
-            RunEventKind::Reported {
-                node,
-                event: NodeEvent::Raft(Event::CommitAdvanced { to, copies, .. }),
-            } if (node, to) == (leader, committed) && !copies.is_empty() => Some(Quorum {
-                leader,
-                is_voter: voters.contains(&leader),
-                copies,
-            }),
+            RunEventKind::Reported { node, event: NodeEvent::Raft(Event::CommitAdvanced { to, copies, .. }) }
+                if (node, to) == (leader, committed) && !copies.is_empty() =>
+            {
+                Some(Quorum { leader, is_voter: voters.contains(&leader), copies })
+            }
             _ => None,
         })
     }
@@ -173,10 +166,11 @@ impl Recording {
         const SHOWN_MAX: usize = 12;
         let happened = self.run_at(self.run_shown(), at).happened_at(at);
         let decided = happened.iter().filter_map(|reported| match &reported.what {
-            RunEventKind::Reported {
-                node: decider,
-                event: NodeEvent::Raft(event),
-            } if *decider == node && reported.at == at => Some(format!("{node}: {event} ({})", event.source())),
+            RunEventKind::Reported { node: decider, event: NodeEvent::Raft(event) }
+                if *decider == node && reported.at == at =>
+            {
+                Some(format!("{node}: {event} ({})", event.source()))
+            }
             _ => None,
         });
         decided.take(SHOWN_MAX).collect()
@@ -231,12 +225,7 @@ impl Recording {
         let run = self.run_shown();
         let (first, end) = (run.event_index.first(), self.end_of(run));
         self.view.announced_at = self.now;
-        self.out.push(FromRecorder::Spoken {
-            first,
-            last: end,
-            at: self.view.at.unwrap_or(end),
-            text,
-        });
+        self.out.push(FromRecorder::Spoken { first, last: end, at: self.view.at.unwrap_or(end), text });
     }
 
     pub(crate) fn announce_view(&mut self) {
@@ -252,10 +241,7 @@ impl Recording {
         let searched = if later { at } else { Instant(at.0.saturating_sub(1)) };
         let holder = self.run_at(run, searched);
         // After the last event of that run, the branch's own first instant follows.
-        let fork = run
-            .branched_from
-            .map(|(_, left)| left)
-            .filter(|left| later && at < *left);
+        let fork = run.branched_from.map(|(_, left)| left).filter(|left| later && at < *left);
         match holder.checked_run.tape.neighbour(at, later).or(fork) {
             Some(next) => {
                 let next = next.min(run.end());

@@ -59,15 +59,8 @@ impl Recording {
     /// Shows a run's name at this place of the timeline, in pixels.
     pub(crate) fn show_run_tip(&mut self, id: RunId, x: f64, y: f64) {
         let Some(run) = self.runs.get(&id) else { return };
-        let when = run
-            .branched_from
-            .map(|(_, at)| format!("starts at {}", timeline::seconds(at)));
-        let tip = Tip {
-            title: run.name.clone(),
-            when: when.unwrap_or_default(),
-            x,
-            y,
-        };
+        let when = run.branched_from.map(|(_, at)| format!("starts at {}", timeline::seconds(at)));
+        let tip = Tip { title: run.name.clone(), when: when.unwrap_or_default(), x, y };
         self.out.push(FromRecorder::Tip(Some(tip)));
     }
 }

@@ -40,19 +40,11 @@ impl Recording {
     /// Draws the shown run, the tree of runs, and the compared run below them.
     pub(crate) fn paint_tracks(&self, surface: &mut impl Surface, scene: &mut Scene, width: f64) {
         let (run, palette, second) = (self.run_shown(), &self.timeline.palette, self.second_track());
-        scene.beside_px = second
-            .as_ref()
-            .map_or(0.0, |(run, ..)| Layout::beside_px(run.event_index.members()));
+        scene.beside_px = second.as_ref().map_or(0.0, |(run, ..)| Layout::beside_px(run.event_index.members()));
         scene.tree = self.tree();
         scene.first_difference = run.first_difference().map(|first| first.at);
         timeline::paint(surface, palette, &run.event_index, scene, width, self.end_of(run));
-        timeline::paint_runs(
-            surface,
-            palette,
-            scene,
-            &lines(&self.runs, &scene.tree, self.now),
-            width,
-        );
+        timeline::paint_runs(surface, palette, scene, &lines(&self.runs, &scene.tree, self.now), width);
         if let Some(mark) = run.marks().last() {
             let x = if scene.left_px < LEFT { 1.0 } else { 10.0 };
             surface.text(Pen::new(&palette.warn), &scene.translator.text(mark), x, OVERVIEW - 1.0);
@@ -86,12 +78,7 @@ impl Recording {
         surface.rectangle(Pen::new(&palette.panel), [0.0, 0.0, width, height]);
         self.paint_tracks(surface, &mut scene, width);
         if let Some(label) = run.label() {
-            surface.text(
-                Pen::new(&palette.warn),
-                &scene.translator.text(&label),
-                10.0,
-                height - 6.0,
-            );
+            surface.text(Pen::new(&palette.warn), &scene.translator.text(&label), 10.0, height - 6.0);
         }
     }
 }

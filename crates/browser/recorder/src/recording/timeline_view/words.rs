@@ -11,9 +11,7 @@ const BAR_PX: f64 = 4.0;
 pub(crate) fn at(scene: &Scene, event_index: &EventIndex, x: f64, y: f64) -> Vec<&'static str> {
     let rows = scene.layout(event_index.members());
     let is_in = |top: f64, bottom: f64| top >= 0.0 && (top..bottom).contains(&y);
-    let is_on_bar = rows
-        .node_at(y)
-        .is_some_and(|node| (rows.lane(node) - y).abs() <= BAR_PX);
+    let is_on_bar = rows.node_at(y).is_some_and(|node| (rows.lane(node) - y).abs() <= BAR_PX);
     match scene.hit(event_index, x, y) {
         _ if is_in(rows.term, rows.clients) => vec!["term", "term-row"],
         Hit::Subject(subject) => of(&subject),
@@ -49,10 +47,7 @@ fn of(subject: &Subject) -> Vec<&'static str> {
             MarkKind::Appended { .. } => "appended",
             MarkKind::Synced { .. } => "flush",
             MarkKind::Truncated { .. } => "truncated",
-            MarkKind::Configured {
-                step: ChangeStep::Joint,
-                ..
-            } => "joint",
+            MarkKind::Configured { step: ChangeStep::Joint, .. } => "joint",
             MarkKind::Configured { .. } | MarkKind::Resigned => "configuration",
             MarkKind::LostMajority { .. } => "check-quorum",
             MarkKind::Transfers { .. } | MarkKind::TransferFailed(_) => "transfer",

@@ -32,12 +32,7 @@ impl Calls {
         let mut calls = Calls::default();
         for call in journal.open_calls(at) {
             let id = call.action.id;
-            let made = || {
-                journal
-                    .actions(at)
-                    .rfind(|(_, action)| action.id == id)
-                    .map_or(at, |(then, _)| then)
-            };
+            let made = || journal.actions(at).rfind(|(_, action)| action.id == id).map_or(at, |(then, _)| then);
             match call.client {
                 Some(client) => drop(calls.busy.insert(client, (Caller::Told(id), None))),
                 None => calls.line.push((made(), id, call.operation.clone())),
@@ -48,10 +43,7 @@ impl Calls {
 
     /// Removes the oldest of those calls that has this operation, and returns its action.
     pub(super) fn take_from_line(&mut self, at: Instant, operation: &Operation) -> Option<ActionId> {
-        let position = self
-            .line
-            .iter()
-            .position(|(made, _, own)| *made <= at && own == operation)?;
+        let position = self.line.iter().position(|(made, _, own)| *made <= at && own == operation)?;
         Some(self.line.remove(position).1)
     }
 

@@ -70,10 +70,7 @@ impl Run {
                 Sign::Inbound(..) => continue,
                 Sign::Epoch(new) => {
                     entries.extend(
-                        epoch
-                            .replace(new)
-                            .filter(|old| *old != new && at > from)
-                            .map(|_| (at, Record::Rollback)),
+                        epoch.replace(new).filter(|old| *old != new && at > from).map(|_| (at, Record::Rollback)),
                     );
                     continue;
                 }
@@ -84,9 +81,9 @@ impl Run {
                     true
                 }
                 ToldAct::Crash(id) => running.remove(&id).is_some(),
-                ToldAct::SetPaused(id, paused) => running
-                    .get_mut(&id)
-                    .is_some_and(|was| std::mem::replace(was, paused) != paused),
+                ToldAct::SetPaused(id, paused) => {
+                    running.get_mut(&id).is_some_and(|was| std::mem::replace(was, paused) != paused)
+                }
                 ToldAct::Link { from, to, cut: true } => cuts.insert((from, to)),
                 ToldAct::Link { from, to, cut: false } => cuts.remove(&(from, to)),
                 _ => true,
@@ -97,11 +94,7 @@ impl Run {
             }
         }
         drop_stops_of_restarts(&mut entries);
-        let spread = if self.scenario.is_some() {
-            Duration(0)
-        } else {
-            GESTURE_SPREAD
-        };
+        let spread = if self.scenario.is_some() { Duration(0) } else { GESTURE_SPREAD };
         entries.dedup_by(|next, first| match (first, next) {
             ((began, Record::Action(first)), (at, Record::Action(next)))
                 if at.since(*began) <= spread && first.acts[0].goes_with(&next.acts[0]) =>
@@ -119,10 +112,7 @@ impl Run {
         let (mut signs, mut instants, mut requests) = (Vec::new(), BTreeSet::from([from]), Vec::new());
         for NodeSegment { node: id, segment, .. } in self.checked_run.tape.reader(from, until) {
             match segment {
-                TapeSegment::Began {
-                    at,
-                    origin: Origin::State(state),
-                } => {
+                TapeSegment::Began { at, origin: Origin::State(state) } => {
                     signs.extend(Node::load(&state).iter().flat_map(signs_of_boot).map(|sign| (at, sign)));
                 }
                 TapeSegment::Ended { at } => signs.push((at, Sign::Act(ToldAct::Crash(id)))),
@@ -142,16 +132,10 @@ impl Run {
                 let mut before = BTreeSet::new();
                 for &at in &instants {
                     let now = BTreeSet::from_iter(cuts.cut_from(from, at));
-                    signs.extend(now.symmetric_difference(&before).map(|&to| {
-                        (
-                            at,
-                            Sign::Act(ToldAct::Link {
-                                from,
-                                to,
-                                cut: now.contains(&to),
-                            }),
-                        )
-                    }));
+                    signs.extend(
+                        now.symmetric_difference(&before)
+                            .map(|&to| (at, Sign::Act(ToldAct::Link { from, to, cut: now.contains(&to) }))),
+                    );
                     before = now;
                 }
             }
@@ -160,11 +144,7 @@ impl Run {
         requests.sort_by_key(|(at, id, _)| (id.0, *at));
         requests.dedup_by_key(|(_, id, _)| *id);
         signs.extend((requests.into_iter()).map(|(at, _, request)| (at, Sign::Act(ToldAct::Admin(request)))));
-        signs.extend(
-            self.requests
-                .iter()
-                .map(|made| (made.at, Sign::Act(ToldAct::Admin(made.request.clone())))),
-        );
+        signs.extend(self.requests.iter().map(|made| (made.at, Sign::Act(ToldAct::Admin(made.request.clone())))));
         signs.sort_by_key(|(at, sign)| (*at, matches!(sign, Sign::Inbound(..) | Sign::Act(ToldAct::Link { .. }))));
         signs
     }
@@ -173,28 +153,17 @@ impl Run {
 /// Returns the request about the members or the leader that a node gets in a step.
 fn request_of_step(step: &Step) -> Option<(Instant, RequestId, AdminRequest)> {
     match step {
-        Step::Take(
-            at,
-            NodeInput::Request {
-                request,
-                body: Request::Admin(body),
-            },
-        ) => Some((*at, *request, AdminRequest::clone(body))),
+        Step::Take(at, NodeInput::Request { request, body: Request::Admin(body) }) => {
+            Some((*at, *request, AdminRequest::clone(body)))
+        }
         _ => None,
     }
 }
 
 fn signs_of_boot(node: &Node) -> Vec<Sign> {
     let id = node.view().id;
-    let links = node.links().map(|(to, link)| ToldAct::Link {
-        from: id,
-        to,
-        cut: link.cut,
-    });
-    let acts = [ToldAct::Start(id), ToldAct::SetPaused(id, node.is_paused())]
-        .into_iter()
-        .chain(links)
-        .map(Sign::Act);
+    let links = node.links().map(|(to, link)| ToldAct::Link { from: id, to, cut: link.cut });
+    let acts = [ToldAct::Start(id), ToldAct::SetPaused(id, node.is_paused())].into_iter().chain(links).map(Sign::Act);
     [Sign::Epoch(node.epoch())]
         .into_iter()
         .chain(acts)
@@ -207,11 +176,7 @@ fn sign_of_step(id: NodeId, step: &Step) -> Option<(Instant, Sign)> {
     let sign = match *input {
         NodeInput::SetPaused(paused) => Sign::Act(ToldAct::SetPaused(id, paused)),
         NodeInput::FireTimer => Sign::Act(ToldAct::FireTimer(id)),
-        NodeInput::SetLink { peer, settings } => Sign::Act(ToldAct::Link {
-            from: id,
-            to: peer,
-            cut: settings.cut,
-        }),
+        NodeInput::SetLink { peer, settings } => Sign::Act(ToldAct::Link { from: id, to: peer, cut: settings.cut }),
         NodeInput::SetInbound { peer, cut } => Sign::Inbound(peer, id, cut),
         _ => return None,
     };

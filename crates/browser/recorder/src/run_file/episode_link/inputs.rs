@@ -83,8 +83,7 @@ impl Replay {
             NodeInput::Tick => Some(Turn::Tick),
             NodeInput::Arrive { from, bytes } => {
                 let mut sent = self.frames.get(&(*from, id)).into_iter().flatten();
-                sent.position(|own| own == bytes)
-                    .map(|earlier| Turn::Frame(*from, earlier as u8))
+                sent.position(|own| own == bytes).map(|earlier| Turn::Frame(*from, earlier as u8))
             }
             NodeInput::Synced { write, wall_us } => {
                 let awaited = self.nodes.get(&id).and_then(|it| it.node.awaited());
@@ -109,54 +108,25 @@ impl Replay {
             Turn::Began(boot) => {
                 let state = state()?;
                 take_within::<Node>(state.get(1..)?, STATE_MEMORY_BYTES_MAX).ok()?;
-                self.nodes.insert(
-                    id,
-                    Running {
-                        boot,
-                        node: Node::load(&state).ok()?,
-                    },
-                );
-                (
-                    boot,
-                    TapeSegment::Began {
-                        origin: Origin::State(state),
-                        at,
-                    },
-                )
+                self.nodes.insert(id, Running { boot, node: Node::load(&state).ok()? });
+                (boot, TapeSegment::Began { origin: Origin::State(state), at })
             }
-            Turn::Down(boot, true) => (
-                boot,
-                TapeSegment::Down {
-                    at,
-                    starts_as: Some(state()?),
-                },
-            ),
+            Turn::Down(boot, true) => (boot, TapeSegment::Down { at, starts_as: Some(state()?) }),
             Turn::Down(boot, false) => (boot, TapeSegment::Down { at, starts_as: None }),
             Turn::Ended => (self.nodes.remove(&id)?.boot, TapeSegment::Ended { at }),
-            _ => (
-                self.nodes.get(&id)?.boot,
-                TapeSegment::Steps(vec![self.step(id, turn, at)?]),
-            ),
+            _ => (self.nodes.get(&id)?.boot, TapeSegment::Steps(vec![self.step(id, turn, at)?])),
         };
-        Some(NodeSegment {
-            node: id,
-            boot,
-            segment,
-        })
+        Some(NodeSegment { node: id, boot, segment })
     }
 
     fn step(&mut self, id: NodeId, turn: &Turn, at: Instant) -> Option<Step> {
         let (node, mut out) = (&mut self.nodes.get_mut(&id)?.node, NodeOutbox::default());
         let input = match *turn {
             Turn::Tick => Some(NodeInput::Tick),
-            Turn::Frame(from, earlier) => Some(NodeInput::Arrive {
-                from,
-                bytes: self.frames.get_mut(&(from, id))?.remove(earlier.into())?,
-            }),
-            Turn::Synced(wall_us) => Some(NodeInput::Synced {
-                write: node.awaited()?,
-                wall_us,
-            }),
+            Turn::Frame(from, earlier) => {
+                Some(NodeInput::Arrive { from, bytes: self.frames.get_mut(&(from, id))?.remove(earlier.into())? })
+            }
+            Turn::Synced(wall_us) => Some(NodeInput::Synced { write: node.awaited()?, wall_us }),
             Turn::Other(ref input) => Some(NodeInput::clone(input)),
             _ => None,
         };
@@ -180,16 +150,9 @@ impl Replay {
         NodeSegment { node, boot, segment }: &'a NodeSegment,
     ) -> Option<(Turn, Instant, Option<&'a Vec<u8>>)> {
         Some(match segment {
-            TapeSegment::Began {
-                origin: Origin::State(state),
-                at,
-            } => (Turn::Began(*boot), *at, Some(state)),
+            TapeSegment::Began { origin: Origin::State(state), at } => (Turn::Began(*boot), *at, Some(state)),
             TapeSegment::Began { .. } => return None,
-            TapeSegment::Steps(steps) => (
-                self.turn_of(*node, steps.first()?),
-                steps[0].at().unwrap_or(self.now),
-                None,
-            ),
+            TapeSegment::Steps(steps) => (self.turn_of(*node, steps.first()?), steps[0].at().unwrap_or(self.now), None),
             TapeSegment::Ended { at } => (Turn::Ended, *at, None),
             TapeSegment::Down { at, starts_as } => (Turn::Down(*boot, starts_as.is_some()), *at, starts_as.as_ref()),
         })
@@ -205,15 +168,10 @@ impl Inputs {
         let rank = |replay: &Replay, last, next: &NodeSegment| {
             let (turn, at, _) = replay.parts(next)?;
             let waits = matches!(&turn, Turn::Other(input) if matches!(**input, NodeInput::Arrive { .. }));
-            Some((
-                at.0.saturating_add(if waits { CLOCKS_APART_US } else { 0 }),
-                last != Some(next.node),
-            ))
+            Some((at.0.saturating_add(if waits { CLOCKS_APART_US } else { 0 }), last != Some(next.node)))
         };
-        while let Some(next) = waiting
-            .values_mut()
-            .filter(|own| !own.is_empty())
-            .min_by_key(|own| rank(&replay, last, &own[0]))
+        while let Some(next) =
+            waiting.values_mut().filter(|own| !own.is_empty()).min_by_key(|own| rank(&replay, last, &own[0]))
         {
             let next = next.pop_front()?;
             let (turn, at, state) = replay.parts(&next)?;
@@ -221,15 +179,11 @@ impl Inputs {
                 inputs.turns.push(Turn::Node(next.node));
             }
             let expected = replay.expected(next.node, &turn);
-            inputs
-                .delays
-                .extend(expected.map(|expected| at.0.wrapping_sub(expected.0).cast_signed()));
+            inputs.delays.extend(expected.map(|expected| at.0.wrapping_sub(expected.0).cast_signed()));
             if let Some(state) = state {
                 inputs.states.push(ShortState::of(state)?);
             }
-            replay
-                .take(next.node, &turn, at, || state.cloned())
-                .filter(|again| *again == next)?;
+            replay.take(next.node, &turn, at, || state.cloned()).filter(|again| *again == next)?;
             inputs.turns.push(turn);
         }
         Some(inputs)
@@ -273,9 +227,7 @@ fn single_steps(segments: impl Iterator<Item = NodeSegment>) -> BTreeMap<NodeId,
             TapeSegment::Steps(steps) => steps.into_iter().map(|step| TapeSegment::Steps(vec![step])).collect(),
             other => vec![other],
         };
-        all.entry(node)
-            .or_default()
-            .extend(single.into_iter().map(|segment| NodeSegment { node, boot, segment }));
+        all.entry(node).or_default().extend(single.into_iter().map(|segment| NodeSegment { node, boot, segment }));
     }
     all
 }
@@ -292,21 +244,12 @@ mod tests {
         let world = sim::World::watched(&scenario).unwrap();
         let node = world.nodes().next().unwrap();
         for inputs_a_flush in 1..=8 {
-            let turn = |us| {
-                vec![Step::Take(Instant(us), NodeInput::Tick); inputs_a_flush]
-                    .into_iter()
-                    .chain([Step::Flush])
-            };
-            let began = TapeSegment::Began {
-                origin: Origin::State(node.save()),
-                at: Instant(0),
-            };
+            let turn =
+                |us| vec![Step::Take(Instant(us), NodeInput::Tick); inputs_a_flush].into_iter().chain([Step::Flush]);
+            let began = TapeSegment::Began { origin: Origin::State(node.save()), at: Instant(0) };
             let segments = [began, TapeSegment::Steps((1..200).flat_map(turn).collect())];
-            let inputs = Inputs::of(segments.into_iter().map(|segment| NodeSegment {
-                node: node.view().id,
-                boot: 1,
-                segment,
-            }));
+            let inputs =
+                Inputs::of(segments.into_iter().map(|segment| NodeSegment { node: node.view().id, boot: 1, segment }));
             for read in &inputs.unwrap().segments(usize::MAX).unwrap()[1..] {
                 assert_matches!(&read.segment, TapeSegment::Steps(steps) if steps[0] != Step::Flush);
             }

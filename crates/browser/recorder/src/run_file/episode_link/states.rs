@@ -32,11 +32,7 @@ impl ShortState {
                 state = &state[position + key.len()..];
             }
         }
-        Some(ShortState {
-            seed,
-            pieces,
-            rest: state.to_vec(),
-        })
+        Some(ShortState { seed, pieces, rest: state.to_vec() })
     }
 
     /// Returns the saved node again.

@@ -167,9 +167,8 @@ impl Curve {
     /// Returns the instants that have had futures, and then the outcome if the curve reaches it.
     fn known(&self) -> Vec<Known> {
         let tried = self.points.iter().filter(|(_, point)| point.tried > 0);
-        let mut known: Vec<Known> = tried
-            .map(|(position, point)| point.known(*position, self.instants[*position]))
-            .collect();
+        let mut known: Vec<Known> =
+            tried.map(|(position, point)| point.known(*position, self.instants[*position])).collect();
         let position = self.instants.len() - 1;
         let (at, share, range) = (self.instants[position], 1.0, (1.0, 1.0));
         known.extend(self.has_shape().then_some(Known {
@@ -190,10 +189,6 @@ impl Point {
         let half = Z * (hits * (1.0 - share) + Z * Z / 4.0).sqrt() / (tried + Z * Z);
         let range = ((middle - half).max(0.0), (middle + half).min(1.0));
         let padded = (hits + 1.0) / (tried + 2.0);
-        Known {
-            position,
-            estimate: Estimate { at, share, range },
-            variance: padded * (1.0 - padded) / (tried + 2.0),
-        }
+        Known { position, estimate: Estimate { at, share, range }, variance: padded * (1.0 - padded) / (tried + 2.0) }
     }
 }

@@ -126,13 +126,7 @@ impl OtherSeeds {
         };
         // No two instants share their seed, so that their errors are independent.
         let seeds = numbers.map(|number| (at.0 << 16) ^ u64::from(number));
-        let is_after_plan = matches!(
-            self.setup.plan,
-            Plan::Scenario {
-                is_after_plan: true,
-                ..
-            }
-        );
+        let is_after_plan = matches!(self.setup.plan, Plan::Scenario { is_after_plan: true, .. });
         if let Some(first) = self.simulation.as_ref().filter(|_| is_after_plan) {
             for (is_hit, end) in seeds.map(|seed| self.finish_scenario(first, (at, seed))) {
                 count(is_hit, end);
@@ -156,12 +150,7 @@ impl OtherSeeds {
                 count(self.continue_tape(&mut future, &start, past.as_ref())?, future.now());
             }
         }
-        Ok(Tally {
-            at,
-            tried,
-            hits,
-            simulated_us,
-        })
+        Ok(Tally { at, tried, hits, simulated_us })
     }
 
     /// Reports whether a future of a scenario has the outcome.
@@ -177,11 +166,7 @@ impl OtherSeeds {
         let goal = &self.setup.outcome.goal;
         let needs_checkers = matches!(goal, Goal::Breaks(_));
         // Some guarantees are checked only at the very end.
-        let last = if needs_checkers {
-            Instant::NEVER
-        } else {
-            self.setup.until
-        };
+        let last = if needs_checkers { Instant::NEVER } else { self.setup.until };
         let mut has_won = None;
         let ended = sim::run_with_other_seed(first, reseed, last, |event| {
             if let (None, RunEventKind::Reported { node, event: reported }) = (has_won, &event.what) {
@@ -259,9 +244,7 @@ impl Excerpt {
     /// Returns the part as a run that is replayed to its end.
     fn replay(&self) -> CheckedRun {
         let segments = self.segments.clone();
-        replayed(&self.members, self.from, segments, |run| {
-            run.start_known_members(&mut drop)
-        })
+        replayed(&self.members, self.from, segments, |run| run.start_known_members(&mut drop))
     }
 }
 
@@ -310,16 +293,10 @@ fn aimed(world: &World, act: &UserAction, substitutes: &mut BTreeMap<MessageId, 
         return act.clone();
     };
     let receiver = world.nodes().filter(|node| node.view().id == to);
-    let on_link = receiver
-        .flat_map(|node| node.arriving())
-        .filter(|it| it.message.from == message.from);
+    let on_link = receiver.flat_map(|node| node.arriving()).filter(|it| it.message.from == message.from);
     let wanted = substitutes.get(&message).copied().unwrap_or(message);
     let found = on_link.min_by_key(|it: &Arriving| (it.message != wanted, it.arrives));
     let substitute = found.map_or(wanted, |it| it.message);
     substitutes.insert(message, substitute);
-    UserAction::AlterMessage {
-        to,
-        message: substitute,
-        action,
-    }
+    UserAction::AlterMessage { to, message: substitute, action }
 }

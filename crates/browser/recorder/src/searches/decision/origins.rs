@@ -30,10 +30,7 @@ pub(super) fn first_instant(
     seconds: u8,
 ) -> Result<(Instant, Option<&'static str>), String> {
     let (mut from, mut limit) = (Instant(outcome.0.saturating_sub(u64::from(seconds) * 1_000_000)), None);
-    let simulated = recording
-        .lineage(run, outcome)
-        .skip(1)
-        .find(|(part, _)| part.scenario.is_some());
+    let simulated = recording.lineage(run, outcome).skip(1).find(|(part, _)| part.scenario.is_some());
     if let Some((_, left)) = simulated.filter(|(_, left)| from < *left) {
         from = left;
         limit = Some("The curve begins where the branch leaves the simulation, whose faults end there.");
@@ -57,11 +54,7 @@ pub(super) fn setup(recording: &Recording, run: &Run, from: Instant, outcome: &O
     let nodes = running_at(recording, run, outcome.at);
     let timeouts = nodes.iter().map(|node| node.config_for(0, 0).raft.timing.election_max);
     let longest = timeouts.max().unwrap_or(Timing::default().election_max);
-    Ok(Setup {
-        outcome: outcome.clone(),
-        until: outcome.at + Duration(longest.0 * LATE_TIMEOUTS).min(LATE_MAX),
-        plan,
-    })
+    Ok(Setup { outcome: outcome.clone(), until: outcome.at + Duration(longest.0 * LATE_TIMEOUTS).min(LATE_MAX), plan })
 }
 
 fn plan_of_scenario(scenario: &Scenario, from: Instant, outcome: &Outcome) -> Result<Plan, String> {
@@ -74,11 +67,7 @@ fn plan_of_scenario(scenario: &Scenario, from: Instant, outcome: &Outcome) -> Re
     if is_after_plan && matches!(outcome.goal, Goal::Overwritten(_)) {
         return Err("The entry is overwritten while the simulator repairs the cluster. Futures cannot follow single entries there.".to_owned());
     }
-    Ok(Plan::Scenario {
-        file: sim::file::write(scenario)?,
-        from: from.min(end),
-        is_after_plan,
-    })
+    Ok(Plan::Scenario { file: sim::file::write(scenario)?, from: from.min(end), is_after_plan })
 }
 
 /// Returns what was done to a run and to those that it continues, in order, from after `from` up to `until`.
@@ -103,11 +92,8 @@ pub(super) fn start(run: &Run, at: Instant, goal: &Goal) -> Result<Vec<u8>, Stri
         return Ok(Vec::new());
     }
     let tape = &run.checked_run.tape;
-    let excerpt = |from: Instant| Excerpt {
-        from,
-        members: tape.members_at(from),
-        segments: tape.reader(from, at).collect(),
-    };
+    let excerpt =
+        |from: Instant| Excerpt { from, members: tape.members_at(from), segments: tape.reader(from, at).collect() };
     // An excerpt does not say that a log was cut, so its checkers would blame the node.
     let altered = tape.ablations.alterations_until(at).next_back();
     let first = altered.map_or(Instant(0), |(made, _)| made).max(run.first());
@@ -123,11 +109,7 @@ pub(super) fn start(run: &Run, at: Instant, goal: &Goal) -> Result<Vec<u8>, Stri
         state: excerpt(at),
         past: matches!(goal, Goal::Breaks(_)).then(|| excerpt(remembered)),
         commit: run.checked_run.last_commit(at),
-        sessions: from
-            .in_progress
-            .iter()
-            .flat_map(|work| idle_sessions(run, at, work))
-            .collect(),
+        sessions: from.in_progress.iter().flat_map(|work| idle_sessions(run, at, work)).collect(),
         from,
     });
     if start.len() > START_BYTES_MAX {

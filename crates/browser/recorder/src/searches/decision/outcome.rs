@@ -52,11 +52,8 @@ impl Outcome {
 pub(super) fn offer(recording: &Recording) -> OfferedOutcomes {
     let (_, shown) = recording.shown();
     let outcomes = around(recording, shown);
-    let offered = |outcome: &Outcome| OfferedOutcome {
-        at: outcome.at,
-        title: outcome.title(),
-        key: codec::encode(outcome),
-    };
+    let offered =
+        |outcome: &Outcome| OfferedOutcome { at: outcome.at, title: outcome.title(), key: codec::encode(outcome) };
     OfferedOutcomes {
         latest: outcomes.iter().rposition(|it| it.at <= shown).unwrap_or(0),
         all: outcomes.iter().map(offered).collect(),
@@ -102,10 +99,7 @@ fn goal_of(recording: &Recording, run: &Run, Mark { at, node, kind }: Mark) -> O
     let (index, before) = (&run.event_index, Instant(at.0 - 1));
     match kind {
         MarkKind::Elected { term, .. } => {
-            let spans = index
-                .members()
-                .iter()
-                .flat_map(|id| index.spans(*id, Instant(0), before));
+            let spans = index.members().iter().flat_map(|id| index.spans(*id, Instant(0), before));
             let led = spans.filter(|span| span.role == Role::Leader).map(|span| span.term);
             let previous = led.max().unwrap_or_default();
             Some(Goal::Wins { node, term, previous })

@@ -109,10 +109,7 @@ fn headline_of(rise: Rise) -> String {
 /// Returns what happened in one step of the curve, each with a detail. Only a draw changes the likelihood, so the draws come first.
 fn events(recording: &Recording, run: &Run, step: Rise, goal: &Goal) -> Vec<(String, String)> {
     let (index, from) = (&run.event_index, Instant(step.from.0 + 1));
-    let (before, after) = (
-        running_at(recording, run, step.from),
-        running_at(recording, run, step.to),
-    );
+    let (before, after) = (running_at(recording, run, step.from), running_at(recording, run, step.to));
     let has_drawn = |node: &&Node| {
         let view = node.view();
         let mut earlier = before.iter().map(Node::view);
@@ -127,9 +124,7 @@ fn events(recording: &Recording, run: &Run, step: Rise, goal: &Goal) -> Vec<(Str
     let helps =
         |flight: &Flight| (is_winner(flight.id.from) || is_winner(flight.to)) != (flight.end == FlightEnd::Lost);
     let sent = index.sent_within(from, step.to);
-    let mut sent: Vec<Flight> = sent
-        .filter(|it| matches!(it.end, FlightEnd::Arrives | FlightEnd::Lost))
-        .collect();
+    let mut sent: Vec<Flight> = sent.filter(|it| matches!(it.end, FlightEnd::Arrives | FlightEnd::Lost)).collect();
     sent.sort_by_key(|flight| !helps(flight));
     let (lost, sent): (Vec<_>, Vec<_>) = sent.into_iter().partition(|it| it.end == FlightEnd::Lost && helps(it));
     let marks = index.marks_within(from, step.to);
@@ -149,8 +144,5 @@ fn events(recording: &Recording, run: &Run, step: Rise, goal: &Goal) -> Vec<(Str
 fn draw_of(node: &Node) -> (String, String) {
     let view = node.view();
     let (id, ms, deadline) = (view.id, (view.timeout.0 + 500) / 1_000, seconds(view.deadline));
-    (
-        format!("{id} draws an election timeout of {ms} ms"),
-        format!("its timer is due at {deadline}"),
-    )
+    (format!("{id} draws an election timeout of {ms} ms"), format!("its timer is due at {deadline}"))
 }

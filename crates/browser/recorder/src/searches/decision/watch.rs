@@ -38,10 +38,7 @@ impl<'a> Watch<'a> {
 
     fn look_at(&mut self, world: &World, id: NodeId) -> Option<bool> {
         match self.goal {
-            Goal::Wins { .. } => world
-                .node_events()
-                .iter()
-                .find_map(|(_, event)| wins(self.goal, id, event)),
+            Goal::Wins { .. } => world.node_events().iter().find_map(|(_, event)| wins(self.goal, id, event)),
             Goal::Overwritten(write) => {
                 let node = world.nodes().find(|node| node.view().id == id)?;
                 self.has_removed(node, write, world.node_events()).then_some(true)

@@ -15,10 +15,7 @@ pub fn judge_change(change: &ChangeOfRaft, mut goes_on: impl FnMut(ExhaustiveRep
     let mut has_told_stall = false;
     let report = |effort: Effort<'_>| {
         let news = effort.stall.filter(|_| !std::mem::replace(&mut has_told_stall, true));
-        let progress = VerdictProgress {
-            doing: doing(effort.way).to_owned(),
-            percent: (effort.done * 100.0) as u8,
-        };
+        let progress = VerdictProgress { doing: doing(effort.way).to_owned(), percent: (effort.done * 100.0) as u8 };
         news.is_none_or(|stall| goes_on(ExhaustiveReport::Stalled(stuck(stall))))
             && goes_on(ExhaustiveReport::Judging(progress))
     };
@@ -28,10 +25,7 @@ pub fn judge_change(change: &ChangeOfRaft, mut goes_on: impl FnMut(ExhaustiveRep
     };
     Some(match verdict? {
         Verdict::Unsafe(finding) => answer(VerdictKind::Unsafe, Some(&finding)),
-        Verdict::Stuck(stall, searched) => ChangeVerdict {
-            searched: Some(runs_of(&searched)),
-            ..stuck(&stall)
-        },
+        Verdict::Stuck(stall, searched) => ChangeVerdict { searched: Some(runs_of(&searched)), ..stuck(&stall) },
         Verdict::NothingFound(searched) => ChangeVerdict {
             searched: Some(runs_of(&searched)),
             ..answer(VerdictKind::NothingFound, searched.wrong_step.as_ref())
@@ -54,19 +48,11 @@ fn answer(kind: VerdictKind, finding: Option<&Finding>) -> ChangeVerdict {
         let nodes = scenario.settings.nodes;
         Some(FoundRun { nodes, file })
     };
-    ChangeVerdict {
-        kind,
-        run: finding.and_then(saved),
-        condition: None,
-        searched: None,
-    }
+    ChangeVerdict { kind, run: finding.and_then(saved), condition: None, searched: None }
 }
 
 fn stuck(stall: &Stall) -> ChangeVerdict {
-    ChangeVerdict {
-        condition: Some(stall.condition.to_string()),
-        ..answer(VerdictKind::Stuck, Some(&stall.finding))
-    }
+    ChangeVerdict { condition: Some(stall.condition.to_string()), ..answer(VerdictKind::Stuck, Some(&stall.finding)) }
 }
 
 fn runs_of(searched: &Searched) -> SearchedRuns {

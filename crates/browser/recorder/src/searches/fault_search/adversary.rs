@@ -99,12 +99,10 @@ impl Workload {
         let words: Vec<&str> = goal.split_whitespace().collect();
         let phrases = words.windows(2).chain(words.windows(3));
         let nodes = beginning.members().into_iter().filter_map(|member| member.node);
-        let pushes = nodes
-            .flat_map(|node| node.view().log)
-            .filter_map(|entry| match &entry.payload {
-                Payload::Command(Command::Write { write, .. }) => write.pushes(),
-                _ => None,
-            });
+        let pushes = nodes.flat_map(|node| node.view().log).filter_map(|entry| match &entry.payload {
+            Payload::Command(Command::Write { write, .. }) => write.pushes(),
+            _ => None,
+        });
         Workload {
             named: phrases.filter_map(|words| words.join(" ").parse().ok()).collect(),
             used: pushes.flat_map(|(_, items)| items).copied().collect(),
@@ -230,11 +228,7 @@ impl<'a> Adversary<'a> {
             }
             let Some((aim, harm)) = tactic else { return };
             let is_early = fault == 0 || matches!(aim, Aim::After(_)) && !self.one_in(5);
-            let at = if is_early {
-                first
-            } else {
-                self.some_instant(trial, first)
-            };
+            let at = if is_early { first } else { self.some_instant(trial, first) };
             self.schedule(at, Due::Fault(aim, harm));
         }
     }
@@ -242,14 +236,8 @@ impl<'a> Adversary<'a> {
     /// Ends some of the faults that began before the future.
     fn plan_recovery(&mut self, trial: &Trial, kinds: &[FutureFault]) {
         let members = trial.members();
-        let down = members
-            .iter()
-            .filter(|member| !member.runs && kinds.contains(&FutureFault::Crash));
-        let is_cut = members
-            .iter()
-            .filter_map(|member| member.node)
-            .flat_map(Node::links)
-            .any(|(_, link)| link.cut);
+        let down = members.iter().filter(|member| !member.runs && kinds.contains(&FutureFault::Crash));
+        let is_cut = members.iter().filter_map(|member| member.node).flat_map(Node::links).any(|(_, link)| link.cut);
         let all = &trial.ground.start.members;
         let repair = (is_cut && kinds.contains(&FutureFault::Cut)).then(|| Change::Repair(all.clone(), all.clone()));
         for change in down.map(|member| Change::Restart(member.id)).chain(repair) {
@@ -310,9 +298,7 @@ impl<'a> Adversary<'a> {
         others.retain(|id| *id != node);
         // Only voters decide which part has a majority.
         let hit = trial.world.nodes().find(|it| it.view().id == node);
-        let voters = hit
-            .filter(|_| matches!(harm, Harm::CutSome | Harm::Split))
-            .map(|it| Membership::of(it).voters);
+        let voters = hit.filter(|_| matches!(harm, Harm::CutSome | Harm::Split)).map(|it| Membership::of(it).voters);
         let does_not_count = |id: &mut NodeId| voters.as_ref().is_some_and(|voters| !voters.contains(id));
         let non_voters: Vec<NodeId> = others.extract_if(.., does_not_count).collect();
         let count = match harm {
@@ -323,12 +309,8 @@ impl<'a> Adversary<'a> {
         };
         let mut spared = vec![node];
         // A pre-candidate becomes a rival only if it misses the request of this node, so it is spared last.
-        let is_rival = |id: NodeId| {
-            trial
-                .world
-                .nodes()
-                .any(|it| (it.view().id, it.view().role) == (id, Role::PreCandidate))
-        };
+        let is_rival =
+            |id: NodeId| trial.world.nodes().any(|it| (it.view().id, it.view().role) == (id, Role::PreCandidate));
         while others.len() > count {
             let position = self.pick((0..others.len()).filter(|position| !is_rival(others[*position])));
             spared.push(others.remove(position.unwrap_or(0)));
@@ -338,11 +320,9 @@ impl<'a> Adversary<'a> {
             Harm::Crash | Harm::Reboot => Change::Crash(node),
             Harm::Isolate | Harm::CutSome => Change::Cut(vec![node], others),
             Harm::Split => Change::Cut(spared, others),
-            Harm::Delay => Change::Delay(
-                node,
-                others,
-                Duration((DELAY_MS_MIN + self.below(self.timeout_us / 500)) * 1_000),
-            ),
+            Harm::Delay => {
+                Change::Delay(node, others, Duration((DELAY_MS_MIN + self.below(self.timeout_us / 500)) * 1_000))
+            }
             Harm::Drop => {
                 let receivers = trial.world.nodes().filter(|to| others.contains(&to.view().id));
                 let messages = receivers.flat_map(|to| to.arriving().map(|it| (to.view().id, it.message)));
@@ -380,11 +360,7 @@ impl<'a> Adversary<'a> {
 
     /// Draws one of the nodes that believe that they lead.
     fn some_leader(&mut self, trial: &Trial) -> Option<NodeId> {
-        let leaders = trial
-            .world
-            .nodes()
-            .map(Node::view)
-            .filter(|view| view.role == Role::Leader);
+        let leaders = trial.world.nodes().map(Node::view).filter(|view| view.role == Role::Leader);
         self.pick(leaders.map(|view| view.id))
     }
 

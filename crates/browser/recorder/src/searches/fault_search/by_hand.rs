@@ -23,11 +23,8 @@ pub(super) const LASTS_MAX: Duration = Duration::from_millis(30_000);
 /// The time between two steps, unless a write takes longer.
 const STEP: Duration = Duration::from_millis(20);
 /// The timers during a late step. The step before it is longer ago than all of them, even if a node stretches them.
-const SHORT_TIMING: Timing = Timing {
-    heartbeat: Duration(500),
-    election_min: Duration(1_000),
-    election_max: Duration(1_900),
-};
+const SHORT_TIMING: Timing =
+    Timing { heartbeat: Duration(500), election_min: Duration(1_000), election_max: Duration(1_900) };
 /// The delay of a link that had none, in microseconds. Without one, a message arrives before an action can hold it.
 const DELAY_US: u64 = 1_000;
 
@@ -82,11 +79,7 @@ pub(super) fn play(trial: &mut Trial, steps: &[PathStep], left_down: &[NodeId]) 
         let (at, step) = (player.trial.now(), &steps[position]);
         player.take(position)?;
         let view = player.node(step.node).map(Node::view);
-        lines.push(FutureLine {
-            at,
-            term: view.map(|view| view.term),
-            text: step.sentence.clone(),
-        });
+        lines.push(FutureLine { at, term: view.map(|view| view.term), text: step.sentence.clone() });
     }
     let after = trial.now() + Duration(1);
     trial.actions.push((after, UserAction::SetTiming(timing)));
@@ -136,11 +129,7 @@ impl<'a, 'b> Player<'a, 'b> {
         }
         let before = link(self).unwrap_or(LinkSettings::PERFECT);
         let settings = LinkSettings {
-            delay_us: if before.delay_us == 0 {
-                DELAY_US
-            } else {
-                before.delay_us
-            },
+            delay_us: if before.delay_us == 0 { DELAY_US } else { before.delay_us },
             loss: 0.0,
             duplicate: 0.0,
             ..before
@@ -152,9 +141,7 @@ impl<'a, 'b> Player<'a, 'b> {
 
     /// Takes a step. Returns `None` if no action causes it.
     fn take(&mut self, position: usize) -> Option<()> {
-        let PathStep {
-            node, cause, is_late, ..
-        } = self.steps[position];
+        let PathStep { node, cause, is_late, .. } = self.steps[position];
         let timing = |timing| is_late.then_some(UserAction::SetTiming(timing));
         let actions = match cause {
             Cause::Wait => Vec::new(),
@@ -170,18 +157,12 @@ impl<'a, 'b> Player<'a, 'b> {
                 Vec::new()
             }
             // The client must not try again, or at another node.
-            Cause::Command => [
-                SimulatedFault::SubmitTo(node, QueueCall::Create.operation()),
-                SimulatedFault::GiveUp,
-            ]
-            .map(UserAction::Simulate)
-            .into(),
+            Cause::Command => [SimulatedFault::SubmitTo(node, QueueCall::Create.operation()), SimulatedFault::GiveUp]
+                .map(UserAction::Simulate)
+                .into(),
             Cause::Other => return None,
         };
-        let actions = timing(SHORT_TIMING)
-            .into_iter()
-            .chain(actions)
-            .chain(timing(SLOW_TIMING));
+        let actions = timing(SHORT_TIMING).into_iter().chain(actions).chain(timing(SLOW_TIMING));
         self.trial.carry_out(actions);
         self.settle(Some(position));
         Some(())

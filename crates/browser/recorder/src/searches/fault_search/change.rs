@@ -33,10 +33,7 @@ pub(super) enum Change {
 
 impl Change {
     pub(super) fn is_fault(&self) -> bool {
-        matches!(
-            self,
-            Change::Crash(_) | Change::Cut(..) | Change::Drop(..) | Change::Delay(..)
-        )
+        matches!(self, Change::Crash(_) | Change::Cut(..) | Change::Drop(..) | Change::Delay(..))
     }
 
     pub(super) fn creates_queue(&self) -> bool {
@@ -56,9 +53,7 @@ impl Change {
     /// Returns the actions. `link` returns the present settings of the link from one member to another.
     pub(super) fn actions(&self, link: impl Fn(NodeId, NodeId) -> Option<LinkSettings>) -> Vec<UserAction> {
         let set = |senders: &[NodeId], receivers: &[NodeId], alter: &dyn Fn(&mut LinkSettings)| -> Vec<UserAction> {
-            let pairs = senders
-                .iter()
-                .flat_map(|from| receivers.iter().map(move |to| (*from, *to)));
+            let pairs = senders.iter().flat_map(|from| receivers.iter().map(move |to| (*from, *to)));
             let changed = pairs.filter_map(|(from, to)| {
                 let before = link(from, to)?;
                 let mut settings = before;
@@ -72,11 +67,7 @@ impl Change {
             Change::Restart(id) => vec![UserAction::Start(*id)],
             Change::Cut(some, others) | Change::Repair(some, others) => {
                 let alter = |link: &mut LinkSettings| link.cut = self.is_fault();
-                let back = if some == others {
-                    Vec::new()
-                } else {
-                    set(others, some, &alter)
-                };
+                let back = if some == others { Vec::new() } else { set(others, some, &alter) };
                 [set(some, others, &alter), back].concat()
             }
             Change::Drop(_, messages) => {

@@ -86,24 +86,14 @@ impl Ground {
         let mut note = |what| past.note(&RunEvent { at, what });
         for (operation, answer) in start.answered.drain(..) {
             let (client, call, result) = (0, CallNumber(u64::MAX), Ok(answer));
-            note(RunEventKind::Invoked {
-                client,
-                call,
-                operation,
-            });
+            note(RunEventKind::Invoked { client, call, operation });
             note(RunEventKind::Returned { client, call, result });
         }
         if let Some(text) = start.violation.clone() {
             note(RunEventKind::Violated { text });
         }
         past.mark(at);
-        Ok(Ground {
-            start,
-            goal,
-            until: at + lasts,
-            past,
-            tape,
-        })
+        Ok(Ground { start, goal, until: at + lasts, past, tape })
     }
 
     /// Returns the same world that a branch with this seed gets.

@@ -28,11 +28,7 @@ pub(super) fn lines(trial: &Trial) -> Vec<FutureLine> {
 
 /// Returns a line for each change of a trial.
 pub(super) fn changes(trial: &Trial) -> impl Iterator<Item = FutureLine> {
-    trial.done.iter().map(|it| FutureLine {
-        at: it.at,
-        term: None,
-        text: describe(&it.change),
-    })
+    trial.done.iter().map(|it| FutureLine { at: it.at, term: None, text: describe(&it.change) })
 }
 
 /// Draws an exact trial from its first action to its goal. A margin on both sides makes the first and the last roles visible.
@@ -72,10 +68,7 @@ struct Narrator {
 impl Narrator {
     fn tell(&mut self, event: &RunEvent) -> Option<(Rank, FutureLine)> {
         let (rank, term, text) = match &event.what {
-            RunEventKind::Reported {
-                node,
-                event: NodeEvent::Raft(decision),
-            } => {
+            RunEventKind::Reported { node, event: NodeEvent::Raft(decision) } => {
                 let (rank, term, text) = self.tell_decision(*node, decision)?;
                 (rank, Some(term), text)
             }
@@ -90,14 +83,7 @@ impl Narrator {
             }
             _ => return None,
         };
-        Some((
-            rank,
-            FutureLine {
-                at: event.at,
-                term,
-                text,
-            },
-        ))
+        Some((rank, FutureLine { at: event.at, term, text }))
     }
 
     fn tell_decision(&mut self, node: NodeId, decision: &Event) -> Option<(Rank, Term, String)> {
@@ -107,20 +93,12 @@ impl Narrator {
                 (Rank::Detail, term, format!("{node} asks for votes in {term}"))
             }
             Event::BecamePreCandidate { term } => (Rank::Vote, term, format!("{node} asks for pre-votes")),
-            Event::BecameFollower {
-                term,
-                reason: FollowReason::NoMajority { .. },
-                ..
-            } => (Rank::Detail, term, format!("{node} steps down: it hears no majority")),
-            Event::BecameFollower {
-                term,
-                reason: FollowReason::Removed,
-                ..
-            } => (
-                Rank::Detail,
-                term,
-                format!("{node} steps down: it is no longer a voter"),
-            ),
+            Event::BecameFollower { term, reason: FollowReason::NoMajority { .. }, .. } => {
+                (Rank::Detail, term, format!("{node} steps down: it hears no majority"))
+            }
+            Event::BecameFollower { term, reason: FollowReason::Removed, .. } => {
+                (Rank::Detail, term, format!("{node} steps down: it is no longer a voter"))
+            }
             Event::BecameLeader { term, .. } => (Rank::Turn, term, format!("{node} leads {term}")),
             Event::VoteGranted { candidate, term } => match self.votes.insert((node, term), candidate) {
                 Some(first) if first != candidate => (
@@ -130,11 +108,9 @@ impl Narrator {
                 ),
                 _ => (Rank::Vote, term, format!("{node} votes for {candidate}")),
             },
-            Event::Truncated { from, our_term, .. } => (
-                Rank::Detail,
-                our_term,
-                format!("{node} drops its log from entry {from} on"),
-            ),
+            Event::Truncated { from, our_term, .. } => {
+                (Rank::Detail, our_term, format!("{node} drops its log from entry {from} on"))
+            }
             Event::SnapshotInstalled { last_included_term, .. } => {
                 (Rank::Turn, last_included_term, format!("{node} installs a snapshot"))
             }
@@ -158,16 +134,11 @@ fn describe(change: &Change) -> String {
         },
         Change::Drop(from, messages) => match messages[..] {
             [(to, _)] => format!("A message from {from} to {to} is dropped"),
-            _ => format!(
-                "Messages from {from} to {} are dropped",
-                numbers(messages.iter().map(|(to, _)| to))
-            ),
+            _ => format!("Messages from {from} to {} are dropped", numbers(messages.iter().map(|(to, _)| to))),
         },
-        Change::Delay(from, to, by) => format!(
-            "Messages from {from} to {} take {} ms longer",
-            numbers(to),
-            by.0 / 1_000
-        ),
+        Change::Delay(from, to, by) => {
+            format!("Messages from {from} to {} take {} ms longer", numbers(to), by.0 / 1_000)
+        }
         Change::EndDelay(from, to, _) => format!("The delay from {from} to {} ends", numbers(to)),
         Change::Call(Some(node), operation) => format!("A client sends {} to {node}", operation.short()),
         Change::Call(None, operation) => format!("A client calls {}", operation.short()),

@@ -123,22 +123,14 @@ impl<'a> Trial<'a> {
         let mut nodes = self.world.nodes().peekable();
         let member = |&id| {
             let running = nodes.next_if(|node| node.view().id == id);
-            Member {
-                id,
-                runs: running.is_some(),
-                node: running.or_else(|| self.disks.get(&id)),
-            }
+            Member { id, runs: running.is_some(), node: running.or_else(|| self.disks.get(&id)) }
         };
         self.ground.start.members.iter().map(member).collect()
     }
 
     /// Reports whether a node is in the latest configuration that any node has.
     fn is_member(&self, id: NodeId) -> bool {
-        let views = self
-            .members()
-            .into_iter()
-            .filter_map(|member| member.node)
-            .map(Node::view);
+        let views = self.members().into_iter().filter_map(|member| member.node).map(Node::view);
         let latest = views.max_by_key(|view| view.configuration_index);
         latest.is_none_or(|view| view.configuration.member(id).is_some())
     }
@@ -251,10 +243,7 @@ impl<'a> Trial<'a> {
 
     fn collect_segments(&mut self) {
         for NodeSegment { node, boot, segment } in self.world.take_segments() {
-            if let TapeSegment::Down {
-                starts_as: Some(state), ..
-            } = &segment
-            {
+            if let TapeSegment::Down { starts_as: Some(state), .. } = &segment {
                 self.disks.extend(Node::load(state).map(|disk| (node, disk)));
             }
             if let Some(checked) = &mut self.checked {
@@ -289,11 +278,7 @@ impl<'a> Trial<'a> {
         if self.checked.is_some() && (self.is_exact || at >= self.next_check) {
             self.check();
         }
-        let moment = Moment {
-            at,
-            members: self.members(),
-            past: &self.past,
-        };
+        let moment = Moment { at, members: self.members(), past: &self.past };
         let mut holding = self.holding;
         self.is_met = holding.is_met(&self.ground.goal.condition, &moment, &Names::default());
         (self.holding, self.looked_at, self.has_news) = (holding, at, false);
@@ -311,10 +296,7 @@ fn cue_of(event: &NodeEvent) -> Option<Cue> {
         },
         NodeEvent::Raft(Event::BecameLeader { .. }) => Cue::Elected,
         NodeEvent::Raft(Event::Appended { .. }) => Cue::Appended,
-        NodeEvent::Replied {
-            reply: Reply::Answered(_),
-            ..
-        } => Cue::Answered,
+        NodeEvent::Replied { reply: Reply::Answered(_), .. } => Cue::Answered,
         _ => return None,
     })
 }

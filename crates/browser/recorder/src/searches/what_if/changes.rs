@@ -53,13 +53,7 @@ impl WhatIfs<'_> {
                 let can_win = |id: &NodeId| {
                     Some(*id) != winner && !was_first(*id) && Hindrance::of(&cluster, *id) == Hindrance::Unlucky(*id)
                 };
-                cluster
-                    .members()
-                    .into_iter()
-                    .filter(can_win)
-                    .take(TRIES_MAX)
-                    .map(|id| Change::First(id, at))
-                    .collect()
+                cluster.members().into_iter().filter(can_win).take(TRIES_MAX).map(|id| Change::First(id, at)).collect()
             }
             (Kind::Tie, Some(at), _) => {
                 let cluster = cluster_at(at);
@@ -68,44 +62,25 @@ impl WhatIfs<'_> {
                 // Two candidates make the clearest tie, but the other votes must fall right. If all stand, each has only its own vote.
                 let pairs = able.windows(2).take(TRIES_MAX - 1);
                 let groups = pairs.chain((able.len() > 2).then_some(&able[..]));
-                groups
-                    .map(|nodes| Change::Tie(nodes.iter().copied().collect(), at))
-                    .collect()
+                groups.map(|nodes| Change::Tie(nodes.iter().copied().collect(), at)).collect()
             }
             (Kind::Lost, ..) => {
-                let mut waves: Vec<_> = self
-                    .waves(passage.from, passage.until)
-                    .map(|(kind, it)| (kind, it.sent, it.id.from))
-                    .collect();
+                let mut waves: Vec<_> =
+                    self.waves(passage.from, passage.until).map(|(kind, it)| (kind, it.sent, it.id.from)).collect();
                 waves.sort_by_key(|(kind, sent, from)| (*kind as u8, *sent, *from));
                 waves.dedup();
-                waves
-                    .into_iter()
-                    .take(TRIES_MAX)
-                    .map(|(kind, sent, from)| Change::Lost(from, sent, kind))
-                    .collect()
+                waves.into_iter().take(TRIES_MAX).map(|(kind, sent, from)| Change::Lost(from, sent, kind)).collect()
             }
             (Kind::Earlier, _, Some(Claim::Gone { nodes, .. })) => {
                 let beat_ms = (self.timing().heartbeat.0 / 1_000).max(5);
                 let moments = [beat_ms / 5, beat_ms, 2 * beat_ms, 3 * beat_ms].map(Duration::from_millis);
-                nodes
-                    .iter()
-                    .take(1)
-                    .flat_map(|id| moments.map(|by| Change::Earlier(*id, by)))
-                    .collect()
+                nodes.iter().take(1).flat_map(|id| moments.map(|by| Change::Earlier(*id, by))).collect()
             }
             (Kind::Without, ..) => {
                 let rules = cluster_at(passage.from).rules;
                 // Without a repeat of its own, the passage would only show that the rule has changed amid older ones.
-                let has_repeat = (passage.sentences.iter()).any(|told| {
-                    matches!(
-                        told.claim,
-                        Claim::Answered {
-                            detour: Some(Detour::Repeated),
-                            ..
-                        }
-                    )
-                });
+                let has_repeat = (passage.sentences.iter())
+                    .any(|told| matches!(told.claim, Claim::Answered { detour: Some(Detour::Repeated), .. }));
                 RULES
                     .into_iter()
                     .filter(|rule| rules.has(*rule) && (has_repeat || *rule != Rule::DeduplicateInMachine))
@@ -118,9 +93,7 @@ impl WhatIfs<'_> {
             (Kind::CutOff, None, _) => {
                 let cluster = cluster_at(passage.until);
                 Vec::from_iter(
-                    leader_at(just_before(passage.from))
-                        .filter(|id| !cluster.is_isolated(*id))
-                        .map(Change::CutOff),
+                    leader_at(just_before(passage.from)).filter(|id| !cluster.is_isolated(*id)).map(Change::CutOff),
                 )
             }
             _ => Vec::new(),
@@ -130,15 +103,10 @@ impl WhatIfs<'_> {
     /// Returns the last instant before any timer of the passage's election is due, if it has an election.
     pub(super) fn before_election(&self) -> Option<Instant> {
         let (from, told) = (self.passage.from, self.passage.election()?);
-        let (index, cluster) = (
-            &self.recording.run_at(self.run, told).event_index,
-            self.recording.still(self.run, told).cluster(),
-        );
+        let (index, cluster) =
+            (&self.recording.run_at(self.run, told).event_index, self.recording.still(self.run, told).cluster());
         let rivals = Vec::from_iter(
-            cluster
-                .nodes()
-                .filter(|node| works(node) && reaches_majority(&cluster, node))
-                .map(|node| node.id),
+            cluster.nodes().filter(|node| works(node) && reaches_majority(&cluster, node)).map(|node| node.id),
         );
         let spans = rivals.iter().flat_map(|id| index.spans(*id, from, told));
         let starts =
@@ -163,13 +131,9 @@ impl WhatIfs<'_> {
         let before = just_before(self.passage.from);
         let (at, acts) = match change {
             // The same timers again only restart those that run.
-            Change::First(node, at) => (
-                at,
-                vec![
-                    UserAction::SetTiming(timing_of(&self.moment(at))),
-                    UserAction::FireTimer(node),
-                ],
-            ),
+            Change::First(node, at) => {
+                (at, vec![UserAction::SetTiming(timing_of(&self.moment(at))), UserAction::FireTimer(node)])
+            }
             Change::Tie(nodes, at) => {
                 // With pre-vote, one of the candidates would be ahead by a round trip.
                 let features = self.recording.still(self.run, at).cluster().options.features;
@@ -177,34 +141,17 @@ impl WhatIfs<'_> {
                     UserAction::SetFeatures(features.with(Feature::PreVote, false)),
                     UserAction::SetTiming(timing_of(&self.moment(at))),
                 ];
-                (
-                    at,
-                    settings
-                        .into_iter()
-                        .chain(nodes.iter().map(UserAction::FireTimer))
-                        .collect(),
-                )
+                (at, settings.into_iter().chain(nodes.iter().map(UserAction::FireTimer)).collect())
             }
             Change::With(_) | Change::AllRules => return None,
             Change::Lost(from, at, kind) => {
-                let lost = self
-                    .waves(at, at)
-                    .filter(|(own, it)| (*own, it.id.from) == (kind, from));
+                let lost = self.waves(at, at).filter(|(own, it)| (*own, it.id.from) == (kind, from));
                 let action = MessageAction::Drop;
-                (
-                    at,
-                    lost.map(|(_, it)| UserAction::AlterMessage {
-                        to: it.to,
-                        message: it.id,
-                        action,
-                    })
-                    .collect(),
-                )
+                (at, lost.map(|(_, it)| UserAction::AlterMessage { to: it.to, message: it.id, action }).collect())
             }
-            Change::Earlier(node, by) => (
-                Instant(self.passage.from.0.checked_sub(by.0)?),
-                vec![UserAction::Crash(node)],
-            ),
+            Change::Earlier(node, by) => {
+                (Instant(self.passage.from.0.checked_sub(by.0)?), vec![UserAction::Crash(node)])
+            }
             Change::Without(rule) => {
                 let rules = self.recording.rules_at(self.run, &self.moment(before));
                 (before, vec![UserAction::SetRules(rules.with(rule, false))])
@@ -214,10 +161,7 @@ impl WhatIfs<'_> {
                 let (moment, simulated) = (self.moment(before), self.recording.run_at(self.run, before).links());
                 let own = moment.nodes.iter().find(|(id, _)| *id == node)?.1.as_ref()?;
                 let cuts = own.links().flat_map(|(peer, link)| {
-                    let settings = LinkSettings {
-                        cut: true,
-                        ..simulated.unwrap_or(link)
-                    };
+                    let settings = LinkSettings { cut: true, ..simulated.unwrap_or(link) };
                     [(node, peer), (peer, node)].map(|(from, to)| UserAction::SetLink { from, to, settings })
                 });
                 (before, cuts.collect())
@@ -229,27 +173,18 @@ impl WhatIfs<'_> {
     /// Returns what was done to the run after an instant, up to the end of the passage, without what a change replaces.
     pub(super) fn actions_after(&self, from: Instant, change: Option<Change>) -> Vec<Repeated> {
         let mut all = Vec::new();
-        for (part, until) in self
-            .recording
-            .lineage(self.run, self.passage.until)
-            .take_while(|(_, until)| *until > from)
+        for (part, until) in self.recording.lineage(self.run, self.passage.until).take_while(|(_, until)| *until > from)
         {
             let after = from.max(part.left());
             let acts: Vec<Repeated> = match (&part.branch, &part.journal) {
                 (Some(branch), _) => {
-                    let own = branch
-                        .acts
-                        .iter()
-                        .zip(&branch.marks)
-                        .filter(|(_, mark)| !mark.is_inherited);
+                    let own = branch.acts.iter().zip(&branch.marks).filter(|(_, mark)| !mark.is_inherited);
                     own.map(|((at, act), mark)| (*at, act.clone(), Some(*mark))).collect()
                 }
                 (None, Some(journal)) => self.actions_in_journal(part, journal, after, until),
-                (None, None) => self
-                    .actions_on_nodes(part, after, until)
-                    .into_iter()
-                    .map(|(at, act)| (at, act, None))
-                    .collect(),
+                (None, None) => {
+                    self.actions_on_nodes(part, after, until).into_iter().map(|(at, act)| (at, act, None)).collect()
+                }
             };
             all.splice(..0, acts.into_iter().filter(|(at, ..)| from < *at && *at <= until));
         }
@@ -270,15 +205,12 @@ impl WhatIfs<'_> {
     fn actions_in_journal(&self, run: &Run, journal: &Journal, from: Instant, until: Instant) -> Vec<Repeated> {
         let (mut acts, moment) = (Vec::new(), self.moment(until));
         for (at, action) in journal.actions(until).filter(|(at, _)| *at > from) {
-            let own = action
-                .acts
-                .iter()
-                .filter_map(|act| match (repetition(act, &moment)?, action.beside) {
-                    (UserAction::Submit(operation), Some(id)) => {
-                        Some(UserAction::Simulate(SimulatedFault::Call(id, action.label, operation)))
-                    }
-                    (act, _) => Some(act),
-                });
+            let own = action.acts.iter().filter_map(|act| match (repetition(act, &moment)?, action.beside) {
+                (UserAction::Submit(operation), Some(id)) => {
+                    Some(UserAction::Simulate(SimulatedFault::Call(id, action.label, operation)))
+                }
+                (act, _) => Some(act),
+            });
             acts.extend(own.map(|act| (at, act, Some(Mark::new(action.id, action.author)))));
         }
         let is_in_journal = |at: Instant, operation: &Operation| {
@@ -286,17 +218,15 @@ impl WhatIfs<'_> {
             at_once.any(|(_, record)| matches!(record, Record::Begun(.., own) if own == operation))
                 || matches!(operation, Operation::Write(Write::CreateQueue { label }) if journal.open_calls(at).iter().any(|call| call.action.label == Some(*label)))
         };
-        let untold = recorded_actions(run, from, until)
-            .into_iter()
-            .filter(|(at, act)| match act {
-                UserAction::Submit(operation) => !is_in_journal(*at, operation),
-                UserAction::SetLink { .. } => journal.setup_at(*at) != journal.setup_at(from),
-                UserAction::SetTiming(_)
-                | UserAction::SetRules(_)
-                | UserAction::SetFeatures(_)
-                | UserAction::SetPriority(..) => true,
-                _ => false,
-            });
+        let untold = recorded_actions(run, from, until).into_iter().filter(|(at, act)| match act {
+            UserAction::Submit(operation) => !is_in_journal(*at, operation),
+            UserAction::SetLink { .. } => journal.setup_at(*at) != journal.setup_at(from),
+            UserAction::SetTiming(_)
+            | UserAction::SetRules(_)
+            | UserAction::SetFeatures(_)
+            | UserAction::SetPriority(..) => true,
+            _ => false,
+        });
         acts.extend(untold.map(|(at, act)| (at, act, Some(Mark::new(ActionId(0), Author::Page)))));
         acts.sort_by_key(|(at, ..)| *at);
         acts
@@ -332,18 +262,13 @@ impl WhatIfs<'_> {
 
     /// Returns the requests that were sent between two instants, and have arrived.
     fn waves(&self, from: Instant, until: Instant) -> impl Iterator<Item = (Messages, Flight)> {
-        let sent = self
-            .recording
-            .run_at(self.run, until)
-            .event_index
-            .sent_within(from, until);
-        sent.filter(|it| it.end == FlightEnd::Arrives)
-            .filter_map(|it| match it.summary {
-                MessageSummary::RequestVote { .. } => Some((Messages::Votes, it)),
-                MessageSummary::PreVote { .. } => Some((Messages::PreVotes, it)),
-                MessageSummary::Append { .. } => Some((Messages::Copies, it)),
-                _ => None,
-            })
+        let sent = self.recording.run_at(self.run, until).event_index.sent_within(from, until);
+        sent.filter(|it| it.end == FlightEnd::Arrives).filter_map(|it| match it.summary {
+            MessageSummary::RequestVote { .. } => Some((Messages::Votes, it)),
+            MessageSummary::PreVote { .. } => Some((Messages::PreVotes, it)),
+            MessageSummary::Append { .. } => Some((Messages::Copies, it)),
+            _ => None,
+        })
     }
 }
 

@@ -33,12 +33,7 @@ impl WhatIfs<'_> {
         // The answer that the rule withholds follows the commit that it prevents.
         let is_at_commit = real[..before(real)].last().is_some_and(is_minority_commit);
         let real_before = (before(real) - usize::from(is_at_commit)).min(real.len().saturating_sub(1));
-        self.side_by_side(
-            twin,
-            [real, &other],
-            end,
-            Some((refused, [real_before, before(&other)])),
-        )
+        self.side_by_side(twin, [real, &other], end, Some((refused, [real_before, before(&other)])))
     }
 
     /// Returns the sentences of the real run beside those of its twin, which ends at `end`. `parting` is the instant at which the player
@@ -65,10 +60,7 @@ impl WhatIfs<'_> {
         Pair {
             tracks,
             ends: [self.recording.still(self.run, until), self.recording.still(twin, end)],
-            ending: Ending {
-                real: self.outcome(self.run, until),
-                other: self.outcome(twin, end),
-            },
+            ending: Ending { real: self.outcome(self.run, until), other: self.outcome(twin, end) },
             stop,
         }
     }
@@ -106,10 +98,7 @@ impl WhatIfs<'_> {
                 return None;
             };
             let cluster = self.recording.still(twin, self.end_of_move(told.at)).cluster();
-            cluster
-                .leader()
-                .is_none_or(|other| other.id != leader)
-                .then_some(told.at)
+            cluster.leader().is_none_or(|other| other.id != leader).then_some(told.at)
         })
     }
 
@@ -117,9 +106,7 @@ impl WhatIfs<'_> {
     fn end_of_move(&self, at: Instant) -> Instant {
         let mut later = self.run.branch.iter().flat_map(|branch| &branch.acts);
         let next = later.find(|(then, _)| *then > at);
-        next.map_or(self.passage.until, |(then, _)| {
-            just_before(*then).min(self.passage.until)
-        })
+        next.map_or(self.passage.until, |(then, _)| just_before(*then).min(self.passage.until))
     }
 }
 

@@ -71,22 +71,14 @@ fn add_twin(recording: &mut Recording, passage: &Passage) -> Result<Twin, String
         Ok(what_ifs) => what_ifs.forked_at(from).run_to_its_end(last),
         Err(_) => last,
     };
-    let twin = Twin {
-        runs: ids,
-        last: last.id,
-        from,
-        is_exact: schedule.is_exact,
-    };
+    let twin = Twin { runs: ids, last: last.id, from, is_exact: schedule.is_exact };
     recording.runs.insert(last.id, last);
     Ok(twin)
 }
 
 impl WhatIfs<'_> {
     fn forked_at(self, at: Instant) -> Self {
-        WhatIfs {
-            twin_from: Some(at.max(just_before(self.passage.from))),
-            ..self
-        }
+        WhatIfs { twin_from: Some(at.max(just_before(self.passage.from))), ..self }
     }
 
     fn pair_with_raft(self, twin: &Twin) -> Pair {

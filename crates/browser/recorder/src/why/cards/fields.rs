@@ -33,20 +33,10 @@ pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> Vec<Field> {
             fields.log_end(request.last_log_index, request.last_log_term);
         }
         Message::RequestVoteReply(reply) => {
-            fields.add(
-                "voteGranted",
-                &reply.granted,
-                "whether the candidate has this vote",
-                Topic::Vote(from),
-            );
+            fields.add("voteGranted", &reply.granted, "whether the candidate has this vote", Topic::Vote(from));
         }
         Message::PreVoteReply(reply) => {
-            fields.add(
-                "voteGranted",
-                &reply.granted,
-                "whether it would get this vote",
-                Topic::Leads(sent.to),
-            );
+            fields.add("voteGranted", &reply.granted, "whether it would get this vote", Topic::Leads(sent.to));
         }
         Message::AppendEntries(append) => {
             fields.append(append);
@@ -58,39 +48,16 @@ pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> Vec<Field> {
         Message::InstallSnapshot(part) => {
             let index = part.last_included_index;
             fields.add("leaderId", &from.0, "the sender, which leads", Topic::Role(from));
-            fields.entry(
-                "lastIncludedIndex",
-                &index,
-                "it replaces all entries up to this one",
-                index,
-                &[from],
-            );
-            fields.entry(
-                "lastIncludedTerm",
-                &part.last_included_term.0,
-                "the term of that entry",
-                index,
-                &[from],
-            );
+            fields.entry("lastIncludedIndex", &index, "it replaces all entries up to this one", index, &[from]);
+            fields.entry("lastIncludedTerm", &part.last_included_term.0, "the term of that entry", index, &[from]);
             let need = || Topic::NextIndex(from, sent.to);
             fields.add("offset", &part.offset, "where this part begins", need());
-            fields.add(
-                "data",
-                &format!("{} B", part.data.len()),
-                "the queues after that entry",
-                need(),
-            );
+            fields.add("data", &format!("{} B", part.data.len()), "the queues after that entry", need());
             fields.add("done", &part.done, "whether this is the last part", need());
         }
         Message::InstallSnapshotReply(reply) => {
             let (index, is_installed) = (reply.last_included_index, reply.outcome == InstallOutcome::Installed);
-            fields.entry(
-                "installed",
-                &is_installed,
-                "whether it confirms the whole snapshot",
-                index,
-                &[from],
-            );
+            fields.entry("installed", &is_installed, "whether it confirms the whole snapshot", index, &[from]);
             fields.cite(Source::FtQueue);
         }
         Message::TimeoutNow { .. } => {}
@@ -105,13 +72,7 @@ pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> Vec<Field> {
         Message::RejoinReply(reply) => {
             fields.log_end(reply.last_log_index, reply.last_log_term);
             if let Some(index) = reply.admitted_at {
-                fields.entry(
-                    "admittedAt",
-                    &index,
-                    "the receiver needs this entry before it votes",
-                    index,
-                    &[from],
-                );
+                fields.entry("admittedAt", &index, "the receiver needs this entry before it votes", index, &[from]);
             }
         }
     }
@@ -141,12 +102,7 @@ impl Fields {
     fn entry(&mut self, name: &str, value: &dyn Display, meaning: &str, index: LogIndex, nodes: &[NodeId]) {
         let from = self.sent.id.from;
         if index == LogIndex::ZERO {
-            self.add(
-                name,
-                value,
-                "no entry: the log begins here",
-                Topic::Entry(from, index.next()),
-            );
+            self.add(name, value, "no entry: the log begins here", Topic::Entry(from, index.next()));
         } else {
             self.add(name, value, meaning, Topic::Entry(from, index)).cells =
                 nodes.iter().map(|id| (*id, index)).collect();
@@ -162,27 +118,10 @@ impl Fields {
     fn append(&mut self, append: &AppendEntries<Command>) {
         let (from, to, previous) = (self.sent.id.from, self.sent.to, append.prev_log_index);
         self.add("leaderId", &from.0, "the sender, which leads", Topic::Role(from));
-        self.entry(
-            "prevLogIndex",
-            &previous,
-            &format!("{to} must have this entry"),
-            previous,
-            &[from, to],
-        );
-        self.entry(
-            "prevLogTerm",
-            &append.prev_log_term.0,
-            "the term of that entry",
-            previous,
-            &[from, to],
-        );
+        self.entry("prevLogIndex", &previous, &format!("{to} must have this entry"), previous, &[from, to]);
+        self.entry("prevLogTerm", &append.prev_log_term.0, "the term of that entry", previous, &[from, to]);
         if append.entries.is_empty() {
-            self.add(
-                "entries",
-                &"[]",
-                "none, so this is a heartbeat",
-                Topic::NextIndex(from, to),
-            );
+            self.add("entries", &"[]", "none, so this is a heartbeat", Topic::NextIndex(from, to));
         }
         for (position, entry) in append.entries.iter().enumerate().take(ENTRIES_MAX) {
             let (index, term) = (LogIndex(previous.0 + 1 + position as u64), entry.term);
@@ -213,9 +152,7 @@ impl Fields {
             "the sender has committed its log up to here",
             Topic::CommitIndex(from),
         );
-        field
-            .cells
-            .extend((committed > LogIndex::ZERO).then_some((from, committed)));
+        field.cells.extend((committed > LogIndex::ZERO).then_some((from, committed)));
         self.read_round(append.read_round);
     }
 
@@ -223,26 +160,11 @@ impl Fields {
         let from = self.sent.id.from;
         match outcome {
             AppendOutcome::Matched { match_index } => {
-                self.add(
-                    "success",
-                    &true,
-                    "it accepts the message",
-                    Topic::Entry(from, match_index.max(LogIndex(1))),
-                );
-                self.entry(
-                    "matchIndex",
-                    &match_index,
-                    "it confirms its log up to here",
-                    match_index,
-                    &[from],
-                );
+                self.add("success", &true, "it accepts the message", Topic::Entry(from, match_index.max(LogIndex(1))));
+                self.entry("matchIndex", &match_index, "it confirms its log up to here", match_index, &[from]);
                 self.cite(Source::Specification);
             }
-            AppendOutcome::Conflict {
-                prev_log_index,
-                conflict_term,
-                conflict_index,
-            } => {
+            AppendOutcome::Conflict { prev_log_index, conflict_term, conflict_index } => {
                 let both = [from, self.sent.to];
                 self.entry("success", &false, "it lacks the previous entry", prev_log_index, &both);
                 self.entry(

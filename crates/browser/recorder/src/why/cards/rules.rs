@@ -40,24 +40,14 @@ pub(super) fn behind(step: &Transition, event: &Event) -> Option<RuleUse> {
         E::Appended { .. } | E::AppendRefused { .. } => replication::append(step)?,
         E::Truncated { from, leader_term, .. } => replication::truncation(step, from, leader_term)?,
         E::Matched { follower, match_index } => replication::confirmation(step, follower, match_index)?,
-        E::Backtracked {
-            follower,
-            refused,
-            next_index,
-            ..
-        } => replication::retry(step, follower, refused, next_index),
+        E::Backtracked { follower, refused, next_index, .. } => replication::retry(step, follower, refused, next_index),
         E::CommitAdvanced { to, ref copies, .. } if copies.is_empty() => replication::learned_commit(step, to)?,
         E::CommitAdvanced { from, to, ref copies } => replication::commit(step, from, to, copies)?,
-        E::CommitHeld {
-            index,
-            reason: CommitHold::OlderTerm { .. },
-        } => replication::held_commit(&step.after, index)?,
+        E::CommitHeld { index, reason: CommitHold::OlderTerm { .. } } => replication::held_commit(&step.after, index)?,
         E::Applied { first, last } => replication::apply(step, first, last),
-        E::SnapshotInstalled {
-            last_included_index,
-            last_included_term,
-            ..
-        } => others::snapshot(step, last_included_index, last_included_term),
+        E::SnapshotInstalled { last_included_index, last_included_term, .. } => {
+            others::snapshot(step, last_included_index, last_included_term)
+        }
         E::ReadConfirmed { round } => others::read(step, round),
         E::Leadership(L::TransferStarted { to, .. }) => others::transfer(step, to),
         E::Leadership(L::TransferFailed(refusal)) => others::failed_transfer(step, refusal),
@@ -91,11 +81,7 @@ pub(super) fn dated(mut rule: RuleUse, step: &Transition) -> RuleUse {
     }
     let values = rule.code.iter_mut().flat_map(|code| &mut code.values);
     for value in values.filter(|value| !value.question.is_empty()) {
-        let at = if values::is_found(&value.expression) {
-            found_at(&value.question)
-        } else {
-            step.at
-        };
+        let at = if values::is_found(&value.expression) { found_at(&value.question) } else { step.at };
         value.question = format!("at instant {at}, {}", value.question);
     }
     rule

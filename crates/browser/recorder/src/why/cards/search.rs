@@ -34,16 +34,12 @@ impl Search<'_> {
             Claim::TimesOut { node, term: None, .. } => {
                 self.rule(node, &|it| matches!(it, Event::BecamePreCandidate { .. }))
             }
-            Claim::TimesOut {
-                node, term: Some(term), ..
-            } => self.rule(node, &|it| *it == Event::BecameCandidate { term }),
-            Claim::Stands {
-                node,
-                after_pre_vote: true,
-                ..
-            } => self.rule(node, &|it| {
-                matches!(it, Event::Leadership(LeadershipEvent::PreVoteCounted { .. }))
-            }),
+            Claim::TimesOut { node, term: Some(term), .. } => {
+                self.rule(node, &|it| *it == Event::BecameCandidate { term })
+            }
+            Claim::Stands { node, after_pre_vote: true, .. } => {
+                self.rule(node, &|it| matches!(it, Event::Leadership(LeadershipEvent::PreVoteCounted { .. })))
+            }
             Claim::Wins { leader, .. } | Claim::Elected { leader, .. } | Claim::Lost { leader, .. } => {
                 self.deciding_vote(leader)
             }
@@ -74,10 +70,7 @@ impl Search<'_> {
             | C::LacksData { .. }
             | C::Undisturbed { .. } => {
                 let node = self.best_node()?;
-                Some(others::majority(
-                    node.core(),
-                    node.view().configuration.voters().count(),
-                ))
+                Some(others::majority(node.core(), node.view().configuration.voters().count()))
             }
             C::GoesOn { all, .. }
             | C::LeaderSplitOff { all, .. }
@@ -87,37 +80,24 @@ impl Search<'_> {
             }
             C::StepsDown { node, newer: Some(_) }
             | C::Edited(OfChange::StopsLeading { node })
-            | C::Disturbed { old: node, .. } => self.rule(node, &|it| {
-                matches!(
-                    it,
-                    E::BecameFollower {
-                        reason: FollowReason::NewerTerm { .. },
-                        ..
-                    }
-                )
-            }),
+            | C::Disturbed { old: node, .. } => {
+                self.rule(node, &|it| matches!(it, E::BecameFollower { reason: FollowReason::NewerTerm { .. }, .. }))
+            }
             C::StepsDown { node, newer: None } => {
                 self.rule(node, &|it| matches!(it, E::BecameFollower { leader: None, .. }))
             }
             C::StillBelieves { node, .. } => self.of_state(node, others::unaware),
-            C::Follows { node, leader } => self.rule(
-                node,
-                &|it| matches!(it, E::BecameFollower { leader: Some(known), .. } if *known == leader),
-            ),
+            C::Follows { node, leader } => {
+                self.rule(node, &|it| matches!(it, E::BecameFollower { leader: Some(known), .. } if *known == leader))
+            }
             C::HandsOver { from, .. } => self.rule(from, &|it| matches!(it, E::Leadership(L::TransferStarted { .. }))),
             C::Declines { node, .. } => self.rule(node, &|it| {
-                matches!(
-                    it,
-                    E::Leadership(L::TransferFailed(_)) | E::Membership(MembershipEvent::ChangeRefused(_))
-                )
+                matches!(it, E::Leadership(L::TransferFailed(_)) | E::Membership(MembershipEvent::ChangeRefused(_)))
             }),
             C::Back { node, .. } | C::Forgets { node, .. } => self.of_state(node, others::start),
-            C::Start { ref nodes }
-            | C::Gone {
-                ref nodes,
-                keeps_disk: true,
-                ..
-            } => self.of_state(*nodes.first()?, others::start),
+            C::Start { ref nodes } | C::Gone { ref nodes, keeps_disk: true, .. } => {
+                self.of_state(*nodes.first()?, others::start)
+            }
             C::Rejoins { node } => self.of_state(node, others::rejoin),
             C::Stretched { leader, .. } => self.of_state(leader, others::stretch),
             C::Learns { leader, .. } | C::PlansLeave { leader, .. } | C::BothMajorities { leader, .. } => {
@@ -128,10 +108,9 @@ impl Search<'_> {
             C::LogEnds { node, .. } | C::Differs { node, .. } => {
                 self.rule(node, &|it| matches!(it, E::AppendRefused { .. }))
             }
-            C::GoesBack { leader, node, .. } => self.rule(
-                leader,
-                &|it| matches!(it, E::Backtracked { follower, .. } if *follower == node),
-            ),
+            C::GoesBack { leader, node, .. } => {
+                self.rule(leader, &|it| matches!(it, E::Backtracked { follower, .. } if *follower == node))
+            }
             C::Drops { node, index } | C::Replaces { node, index } | C::Overwrites { node, index, .. } => {
                 self.overwrite(node, index)
             }
@@ -139,14 +118,8 @@ impl Search<'_> {
             C::Prevented { node } => self.rule(node, &|it| matches!(it, E::BecamePreCandidate { .. })),
             C::GetsSnapshot { node, .. } => self.rule(node, &|it| matches!(it, E::SnapshotInstalled { .. })),
             C::CaughtUp { ref nodes, index, .. } => self.storing(*nodes.first()?, index),
-            C::Written {
-                leader: node, index, ..
-            }
-            | C::Adds {
-                leader: node,
-                last: index,
-                ..
-            }
+            C::Written { leader: node, index, .. }
+            | C::Adds { leader: node, last: index, .. }
             | C::Copies { node, last: index, .. }
             | C::SuccessorHas { node, index } => self.storing(node, index),
             C::Committed { leader, index, .. }
@@ -157,44 +130,28 @@ impl Search<'_> {
             C::NothingLost { leader, .. } => self.of_state(leader, others::complete_log),
             C::Lost { leader, .. } => self.of_state(leader, others::incomplete_log),
             // The causes are about the first of the nodes, too.
-            C::Done {
-                ref write, ref nodes, ..
-            } => {
+            C::Done { ref write, ref nodes, .. } => {
                 let node = self.node(*nodes.first()?).or_else(|| self.best_node())?;
                 self.application(&node, write, false)
             }
-            C::Answered {
-                operation: Operation::Write(ref write),
-                result: Ok(_),
-                detour,
-                ..
-            } => self.application(&self.best_node()?, write, detour == Some(Detour::Repeated)),
-            C::Answered {
-                operation: Operation::Read(_),
-                result: Ok(_),
-                ..
-            } => self.rule(self.best_node()?.view().id, &|it| matches!(it, E::ReadConfirmed { .. })),
+            C::Answered { operation: Operation::Write(ref write), result: Ok(_), detour, .. } => {
+                self.application(&self.best_node()?, write, detour == Some(Detour::Repeated))
+            }
+            C::Answered { operation: Operation::Read(_), result: Ok(_), .. } => {
+                self.rule(self.best_node()?.view().id, &|it| matches!(it, E::ReadConfirmed { .. }))
+            }
             C::Edited(OfChange::Asks { node, .. } | OfChange::Sees { node, .. } | OfChange::Decides { node, .. }) => {
                 let (first, node) = (self.recording.run_shown().first_difference()?, self.node(node)?);
-                Some(others::decision(
-                    node.core(),
-                    node.core().edits().of(first.line)?,
-                    &first.arguments,
-                ))
+                Some(others::decision(node.core(), node.core().edits().of(first.line)?, &first.arguments))
             }
-            C::Edited(OfChange::Guards { node, from, .. }) => match self.decision(
-                node,
-                &|it| matches!(it, E::Ignored { from: sender, .. } if *sender == from),
-            )? {
-                (
-                    step,
-                    E::Ignored {
-                        reason: IgnoreReason::ContradictsCommitted { index },
-                        ..
-                    },
-                ) => Some(others::protection(&step.before, from, index)),
-                _ => None,
-            },
+            C::Edited(OfChange::Guards { node, from, .. }) => {
+                match self.decision(node, &|it| matches!(it, E::Ignored { from: sender, .. } if *sender == from))? {
+                    (step, E::Ignored { reason: IgnoreReason::ContradictsCommitted { index }, .. }) => {
+                        Some(others::protection(&step.before, from, index))
+                    }
+                    _ => None,
+                }
+            }
             // These tell an action, a setting, or that nothing has been decided.
             C::Gone { .. }
             | C::Wiped { .. }
@@ -256,16 +213,12 @@ impl Search<'_> {
                     )
                 })
             }
-            Topic::Term(_) => self.since(id, &|it| it.view().term == now.term)?.rule(id, &|it| {
-                matches!(it, E::BecameCandidate { .. } | E::BecameFollower { leader: None, .. })
-            }),
+            Topic::Term(_) => self
+                .since(id, &|it| it.view().term == now.term)?
+                .rule(id, &|it| matches!(it, E::BecameCandidate { .. } | E::BecameFollower { leader: None, .. })),
             Topic::Vote(_) if now.voted_for.is_some() => {
-                let since = self.since(id, &|it| {
-                    (it.view().term, it.view().voted_for) == (now.term, now.voted_for)
-                })?;
-                since.rule(id, &|it| {
-                    matches!(it, E::BecameCandidate { .. } | E::VoteGranted { .. })
-                })
+                let since = self.since(id, &|it| (it.view().term, it.view().voted_for) == (now.term, now.voted_for))?;
+                since.rule(id, &|it| matches!(it, E::BecameCandidate { .. } | E::VoteGranted { .. }))
             }
             Topic::CommitIndex(_) => self.commit(id, now.commit_index),
             Topic::Committed(_, index) => self.commit(id, index),
@@ -277,29 +230,18 @@ impl Search<'_> {
 
     /// Returns the node, or if it is down, the node as it would start from its disk.
     fn node(self, id: NodeId) -> Option<Node> {
-        let from_disk = || {
-            Some(
-                self.recording
-                    .disk_at(self.recording.run_shown(), id, self.at)?
-                    .starts_as,
-            )
-        };
+        let from_disk = || Some(self.recording.disk_at(self.recording.run_shown(), id, self.at)?.starts_as);
         Past::of(self.recording, id).node_at(self.at).or_else(from_disk)
     }
 
     fn nodes(self) -> impl Iterator<Item = Node> {
         let run = self.recording.run_at(self.recording.run_shown(), self.at);
-        run.checked_run
-            .tape
-            .members_at(self.at)
-            .into_iter()
-            .filter_map(move |id| self.node(id))
+        run.checked_run.tape.members_at(self.at).into_iter().filter_map(move |id| self.node(id))
     }
 
     /// Returns the node that has applied most; of several, the latest leader.
     fn best_node(self) -> Option<Node> {
-        self.nodes()
-            .max_by_key(|it| (it.view().last_applied, it.view().role == Role::Leader, it.view().term))
+        self.nodes().max_by_key(|it| (it.view().last_applied, it.view().role == Role::Leader, it.view().term))
     }
 
     fn of_state(self, id: NodeId, word: fn(&Core) -> RuleUse) -> Option<RuleUse> {
@@ -331,13 +273,8 @@ impl Search<'_> {
     /// Returns why the voter that completed a leader's majority said yes.
     fn deciding_vote(self, candidate: NodeId) -> Option<RuleUse> {
         let term = self.node(candidate)?.view().term;
-        let election = self.since(candidate, &|it| {
-            (it.view().role, it.view().term) == (Role::Leader, term)
-        })?;
-        let (voter, _) = election
-            .decision(candidate, &|it| matches!(it, Event::BecameLeader { .. }))?
-            .0
-            .message?;
+        let election = self.since(candidate, &|it| (it.view().role, it.view().term) == (Role::Leader, term))?;
+        let (voter, _) = election.decision(candidate, &|it| matches!(it, Event::BecameLeader { .. }))?.0.message?;
         election.rule(voter, &|it| *it == Event::VoteGranted { candidate, term })
     }
 
@@ -346,17 +283,11 @@ impl Search<'_> {
         let own = node.view().entry(index).map(|entry| entry.term);
         let has_it = |it: &Node| {
             index <= it.view().last_index()
-                && it
-                    .view()
-                    .entry(index)
-                    .zip(own)
-                    .is_none_or(|(entry, own)| entry.term == own)
+                && it.view().entry(index).zip(own).is_none_or(|(entry, own)| entry.term == own)
         };
         let (step, event) = self.since(id, &has_it)?.decision(id, &|it| match *it {
             Event::Appended { first, last, .. } => (first..=last).contains(&index),
-            Event::SnapshotInstalled {
-                last_included_index, ..
-            } => index <= last_included_index,
+            Event::SnapshotInstalled { last_included_index, .. } => index <= last_included_index,
             _ => false,
         })?;
         if step.after.view().role == Role::Leader {
@@ -366,10 +297,7 @@ impl Search<'_> {
     }
 
     fn overwrite(self, id: NodeId, index: LogIndex) -> Option<RuleUse> {
-        self.rule(
-            id,
-            &|it| matches!(*it, Event::Truncated { from, last, .. } if (from..=last).contains(&index)),
-        )
+        self.rule(id, &|it| matches!(*it, Event::Truncated { from, last, .. } if (from..=last).contains(&index)))
     }
 
     /// Returns how a node has learned that an entry is committed, or why a leader with this entry does not commit it.
@@ -379,19 +307,14 @@ impl Search<'_> {
             let since = self.since(id, &|it| index <= it.view().commit_index)?;
             return since.rule(id, &|it| match *it {
                 Event::CommitAdvanced { from, to, .. } => from < index && index <= to,
-                Event::SnapshotInstalled {
-                    last_included_index, ..
-                } => index <= last_included_index,
+                Event::SnapshotInstalled { last_included_index, .. } => index <= last_included_index,
                 _ => false,
             });
         }
         let leaders = self
             .nodes()
             .filter(|it| it.view().role == Role::Leader && it.view().entry(index) == node.view().entry(index));
-        replication::held_commit(
-            leaders.max_by_key(|it| (it.view().id == id, it.view().term))?.core(),
-            index,
-        )
+        replication::held_commit(leaders.max_by_key(|it| (it.view().id == id, it.view().term))?.core(), index)
     }
 
     /// Returns the rule by which the last entry with this write took effect, or did not do so again.
@@ -399,11 +322,9 @@ impl Search<'_> {
         let view = node.view();
         let applied = (view.snapshot_index().0 + 1..=view.last_applied.0).rev().map(LogIndex);
         let mut copies = applied.filter_map(|index| match &view.entry(index)?.payload {
-            Payload::Command(Command::Write {
-                session,
-                sequence,
-                write,
-            }) if write == wanted => Some((index, (*session, *sequence))),
+            Payload::Command(Command::Write { session, sequence, write }) if write == wanted => {
+                Some((index, (*session, *sequence)))
+            }
             _ => None,
         });
         let (index, request) = copies.next()?;
@@ -413,20 +334,14 @@ impl Search<'_> {
         {
             return Some(others::repeat(node.core(), request.1, [first, index]));
         }
-        self.rule(
-            view.id,
-            &|it| matches!(*it, Event::Applied { first, last } if (first..=last).contains(&index)),
-        )
+        self.rule(view.id, &|it| matches!(*it, Event::Applied { first, last } if (first..=last).contains(&index)))
     }
 }
 
 /// Returns the candidate and the reason, if the event is a refusal that the story tells.
 fn objection(event: &Event) -> Option<(NodeId, Objection)> {
     let (Event::VoteRefused { candidate, reason, .. }
-    | Event::Leadership(LeadershipEvent::PreVoteAnswered {
-        candidate,
-        refusal: Some(reason),
-    })) = *event
+    | Event::Leadership(LeadershipEvent::PreVoteAnswered { candidate, refusal: Some(reason) })) = *event
     else {
         return None;
     };

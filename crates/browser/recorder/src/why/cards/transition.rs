@@ -43,14 +43,7 @@ impl Transition {
         message: Message<Command>,
     ) -> Option<Transition> {
         let (mut after, mut out) = (copy(&before)?, Outbox::default());
-        after.take(
-            now,
-            Input::Receive {
-                from,
-                message: message.clone(),
-            },
-            &mut out,
-        );
+        after.take(now, Input::Receive { from, message: message.clone() }, &mut out);
         Some(Transition {
             at: now,
             before,

@@ -19,9 +19,7 @@ impl Chain<'_> {
     /// Adds the last alteration up to an instant that `is_cause` accepts, and reports whether there is one.
     pub(super) fn alteration(&mut self, at: Instant, is_cause: impl Fn(Instant, Alteration) -> bool) -> bool {
         let found = self.alterations(at).find(|(made, it)| is_cause(*made, *it));
-        found
-            .inspect(|(made, it)| self.add(*made, Claim::Altered(*it)))
-            .is_some()
+        found.inspect(|(made, it)| self.add(*made, Claim::Altered(*it))).is_some()
     }
 
     /// Adds the cut that has taken an entry from a node, and reports whether there is one.
@@ -32,9 +30,7 @@ impl Chain<'_> {
         };
         let is_cut = |it: Alteration| matches!(it, Alteration::CutLog(of, last) if of == id && last < index);
         let found = self.alterations(at).find(|(made, it)| is_cut(*it) && had_it(*made));
-        found
-            .inspect(|(made, it)| self.add(*made, Claim::Altered(*it)))
-            .is_some()
+        found.inspect(|(made, it)| self.add(*made, Claim::Altered(*it))).is_some()
     }
 
     /// Adds the latest alterations up to an instant. The recording does not say which of them mattered.

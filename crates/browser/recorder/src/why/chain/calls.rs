@@ -72,9 +72,7 @@ impl Chain<'_> {
             }
         };
         let ended = self.index(at).ended_calls(Instant(0), at + SKEW_MAX).rev();
-        let calls = ended
-            .take(EXAMINED_MAX)
-            .filter(|call| call.operation == *operation && has_result(call));
+        let calls = ended.take(EXAMINED_MAX).filter(|call| call.operation == *operation && has_result(call));
         match calls.min_by_key(|call| distance(call.end(at), at)) {
             Some(call) => {
                 let returned = Some(call.end(at));
@@ -103,9 +101,8 @@ impl Chain<'_> {
     pub(super) fn call_from(&mut self, operation: &Operation, at: Instant) -> Topic {
         let index = &self.recording.run_shown().event_index;
         let later = index.ended_calls(at, Instant::NEVER).take(EXAMINED_MAX);
-        let calls = later
-            .chain(index.open_calls())
-            .filter(|call| call.operation == *operation && call.invoked >= earliest(at));
+        let calls =
+            later.chain(index.open_calls()).filter(|call| call.operation == *operation && call.invoked >= earliest(at));
         match calls.min_by_key(|call| distance(call.invoked, at)) {
             Some(call) => {
                 let returned = call.returned;
@@ -137,9 +134,7 @@ impl Chain<'_> {
     /// Returns when the journal last has a call of an operation up to an instant, or else that instant.
     fn submitted(&self, operation: &Operation, at: Instant) -> Instant {
         let journal = self.recording.journal(self.recording.run_shown(), None, at);
-        let action = journal
-            .actions(at)
-            .rfind(|(_, action)| action.call() == Some(operation));
+        let action = journal.actions(at).rfind(|(_, action)| action.call() == Some(operation));
         action.map_or(at, |(called, _)| called)
     }
 
@@ -263,9 +258,7 @@ impl Chain<'_> {
                 }
                 NodeEvent::Replied { request, reply } => {
                     handled = None;
-                    let open = attempts
-                        .iter_mut()
-                        .find(|it| (it.node, it.request, it.reply) == (node, *request, None));
+                    let open = attempts.iter_mut().find(|it| (it.node, it.request, it.reply) == (node, *request, None));
                     open.into_iter().for_each(|attempt| attempt.reply = Some((at, *reply)));
                 }
                 _ => handled = None,
@@ -283,11 +276,7 @@ impl Chain<'_> {
         attempts: &[Attempt],
         decisive: Option<usize>,
     ) -> Vec<(Phase, Duration)> {
-        let mut sheet = Timesheet {
-            reached: invoked,
-            end,
-            parts: BTreeMap::new(),
-        };
+        let mut sheet = Timesheet { reached: invoked, end, parts: BTreeMap::new() };
         let counted = &attempts[..decisive.map_or(attempts.len(), |decisive| decisive + 1)];
         let mut between = Phase::Network;
         for (position, attempt) in counted.iter().enumerate() {
@@ -319,11 +308,7 @@ impl Chain<'_> {
         // A request that is so late was sent to a node that did not receive it.
         let is_lost = phase == Phase::Network && until.since(sheet.reached) >= ANSWER_TIMEOUT_MIN;
         let phase = if is_lost { Phase::Unanswered } else { phase };
-        let mut reigns: Vec<_> = self
-            .index(until)
-            .reigns(sheet.reached)
-            .map(|(_, reign)| reign)
-            .collect();
+        let mut reigns: Vec<_> = self.index(until).reigns(sheet.reached).map(|(_, reign)| reign).collect();
         reigns.sort_by_key(|reign| reign.from);
         for reign in reigns {
             sheet.spend(reign.from.min(until), Phase::NoLeader);
@@ -334,10 +319,7 @@ impl Chain<'_> {
 
     /// Assigns the time in which a leader worked on a request, along the way of the copy that completed the majority.
     fn replicate(&self, sheet: &mut Timesheet, attempt: &Attempt, replied: Instant) {
-        for (until, phase) in self
-            .way_of_last_copy(attempt, replied)
-            .unwrap_or(vec![(replied, Phase::Majority)])
-        {
+        for (until, phase) in self.way_of_last_copy(attempt, replied).unwrap_or(vec![(replied, Phase::Majority)]) {
             sheet.spend(until, phase);
         }
         sheet.spend(replied, Phase::InLeader);

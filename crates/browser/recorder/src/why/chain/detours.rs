@@ -21,10 +21,7 @@ impl Chain<'_> {
         if index == LogIndex::ZERO {
             return self.commit_index(id, at);
         }
-        if !known
-            .entry(index)
-            .map_or(view.commit_index == index, |entry| has_entry(&node, index, entry.term))
-        {
+        if !known.entry(index).map_or(view.commit_index == index, |entry| has_entry(&node, index, entry.term)) {
             return self.commitment(Some(id), index, at);
         }
         self.add(at, Claim::HasAllCommits(id, index));
@@ -80,8 +77,6 @@ impl Chain<'_> {
     fn elected(&self, node: &Node, at: Instant) -> Option<Instant> {
         let view = node.view();
         let mut spans = self.index(at).spans(view.id, Instant(0), at);
-        spans
-            .find(|span| (span.role, span.term) == (Role::Leader, view.term))
-            .map(|span| span.from)
+        spans.find(|span| (span.role, span.term) == (Role::Leader, view.term)).map(|span| span.from)
     }
 }

@@ -22,8 +22,7 @@ pub(super) fn has_entry(node: &Node, index: LogIndex, term: Term) -> bool {
 pub(super) fn appended(step: &Step, index: LogIndex) -> Option<usize> {
     let covers =
         |event: &Event| matches!(*event, Event::Appended { first, last, .. } if (first..=last).contains(&index));
-    step.find(|event| covers(event).then_some(()))
-        .map(|(position, ())| position)
+    step.find(|event| covers(event).then_some(())).map(|(position, ())| position)
 }
 
 /// Returns the event in which a commit index passed an entry: its position, the new index, and the copies that a leader counted.
@@ -55,10 +54,11 @@ impl Chain<'_> {
     pub(super) fn catching_up(&mut self, id: NodeId, index: LogIndex, at: Instant) {
         self.entry(id, index, at);
         let gap = |event: &Event| match *event {
-            Event::AppendRefused {
-                reason: AppendRefusal::Gap { last_index, .. },
-                ..
-            } if last_index.next() == index => Some(last_index),
+            Event::AppendRefused { reason: AppendRefusal::Gap { last_index, .. }, .. }
+                if last_index.next() == index =>
+            {
+                Some(last_index)
+            }
             _ => None,
         };
         if let Some(step) = self.past(id).last_step(at, |event| gap(event).is_some())
@@ -182,11 +182,7 @@ impl Chain<'_> {
     /// Explains a step in which a snapshot brought an entry.
     pub(super) fn installation(&mut self, step: &Step, index: LogIndex) {
         let installed = step.find(|event| match *event {
-            Event::SnapshotInstalled {
-                leader,
-                last_included_index,
-                ..
-            } => Some((leader, last_included_index)),
+            Event::SnapshotInstalled { leader, last_included_index, .. } => Some((leader, last_included_index)),
             _ => None,
         });
         if let Some((position, (leader, last))) = installed {
@@ -205,9 +201,7 @@ impl Chain<'_> {
         match filled {
             Some(node) if !knows(node) => {
                 self.add(at, Claim::KnewCommit(id, index));
-                let mut boots = self
-                    .recording
-                    .commits_before_crashes(self.recording.run_shown(), id, at);
+                let mut boots = self.recording.commits_before_crashes(self.recording.run_shown(), id, at);
                 if let Some((then, _)) = boots.find(|(_, known)| *known >= index) {
                     self.commit(id, index, then);
                 }
@@ -271,11 +265,7 @@ impl Chain<'_> {
         let Some(step) = self.step(id, at, |node| value(node) == Some((term, next))) else {
             return;
         };
-        let set = Alteration::NextIndex {
-            leader: id,
-            follower,
-            index: next,
-        };
+        let set = Alteration::NextIndex { leader: id, follower, index: next };
         if self.alteration(step.at(), |made, it| (made, it) == (step.at(), set)) {
             return;
         }
@@ -283,16 +273,12 @@ impl Chain<'_> {
             matches!(*event, NodeEvent::Sent { to, summary: MessageSummary::Append { last, .. }, .. } if (to, last.next()) == (follower, next))
         });
         let answer = step.find(|event| match *event {
-            Event::Backtracked {
-                follower: by,
-                next_index,
-                ..
-            } if (by, next_index) == (follower, next) => Some(Claim::NextAfterRefusal(id, follower, next)),
-            Event::Matched {
-                follower: by,
-                match_index,
-            } if (by, match_index.next()) == (follower, next)
-                && step.node.core().edits().of(Line::MatchIndex).is_none() =>
+            Event::Backtracked { follower: by, next_index, .. } if (by, next_index) == (follower, next) => {
+                Some(Claim::NextAfterRefusal(id, follower, next))
+            }
+            Event::Matched { follower: by, match_index }
+                if (by, match_index.next()) == (follower, next)
+                    && step.node.core().edits().of(Line::MatchIndex).is_none() =>
             {
                 Some(Claim::NextAfterAnswer(id, follower, next))
             }
@@ -309,11 +295,7 @@ impl Chain<'_> {
             .rposition(is_answer)
             .filter(|_| answer.is_none() && step.node.view().progress.iter().any(is_known));
         if let Some(position) = repair {
-            self.add_step(
-                &step,
-                step.message(position + 1),
-                Claim::NextAfterAnswer(id, follower, next),
-            );
+            self.add_step(&step, step.message(position + 1), Claim::NextAfterAnswer(id, follower, next));
             self.alteration(step.at(), |_, it| {
                 matches!(it, Alteration::NextIndex { follower: of, .. } | Alteration::CutLog(of, _) if of == follower)
             });

@@ -34,9 +34,7 @@ impl Wanted {
     fn push_in(self, node: &Node, last: LogIndex) -> Option<LogIndex> {
         let is_push = |command: &Command| matches!(command, Command::Write { write, .. } if self.is_pushed_by(write));
         let (_, push) = commands(node).rfind(|(index, command)| *index <= last && is_push(command))?;
-        commands(node)
-            .find(|(_, command)| *command == push)
-            .map(|(index, _)| index)
+        commands(node).find(|(_, command)| *command == push).map(|(index, _)| index)
     }
 }
 
@@ -58,10 +56,7 @@ impl Chain<'_> {
         };
         let (wanted, view) = (Wanted(queue, item), node.view());
         let applied = || {
-            let in_snapshot = || {
-                self.answered_push(wanted, at)
-                    .filter(|index| *index <= view.snapshot_index())
-            };
+            let in_snapshot = || self.answered_push(wanted, at).filter(|index| *index <= view.snapshot_index());
             wanted.push_in(&node, view.last_applied).or_else(in_snapshot)
         };
         if wanted.is_on(&node) {
@@ -81,9 +76,7 @@ impl Chain<'_> {
         let of_leader = self.leader(at).and_then(|leader| {
             let index = wanted.push_in(&leader, leader.view().last_index());
             let is_in_snapshot = |index: &LogIndex| *index <= leader.view().snapshot_index();
-            let index = index
-                .or_else(|| self.answered_push(wanted, at).filter(is_in_snapshot))
-                .filter(is_new)?;
+            let index = index.or_else(|| self.answered_push(wanted, at).filter(is_in_snapshot)).filter(is_new)?;
             Some((leader.view().id, index))
         });
         match (of_leader, applied()) {
@@ -118,12 +111,7 @@ impl Chain<'_> {
         };
         let (mut seen, mut pushes) = (std::collections::BTreeSet::new(), Vec::new());
         for (index, command) in commands(&node).filter(|(index, _)| *index <= node.view().last_applied) {
-            if let Command::Write {
-                session,
-                sequence,
-                write,
-                ..
-            } = command
+            if let Command::Write { session, sequence, write, .. } = command
                 && let Some((qid, items)) = write.pushes()
                 && wanted.is_for(qid)
                 && seen.insert((*session, *sequence))
@@ -143,9 +131,7 @@ impl Chain<'_> {
         let is_push =
             |operation: &Operation| matches!(operation, Operation::Write(write) if wanted.is_pushed_by(write));
         let mut calls = self.index(at).ended_calls(Instant(0), at);
-        let answered = calls
-            .rfind(|call| call.is_well() && is_push(&call.operation))?
-            .returned?;
+        let answered = calls.rfind(|call| call.is_well() && is_push(&call.operation))?.returned?;
         let leader = self.leader(answered)?;
         wanted.push_in(&leader, leader.view().last_applied)
     }
@@ -188,11 +174,7 @@ impl Chain<'_> {
         for (index, command) in commands(&step.node).filter(|(index, _)| is_due(index)) {
             let had = wanted.is_in(&queues);
             queues.apply(index.0, command);
-            pop = if had && !wanted.is_in(&queues) {
-                Some(index)
-            } else {
-                pop
-            };
+            pop = if had && !wanted.is_in(&queues) { Some(index) } else { pop };
         }
         let (index, claim) = match pop {
             Some(pop) => (pop, Claim::Popped(id, pop, wanted.1)),

@@ -150,10 +150,11 @@ impl Chain<'_> {
         self.add(at, Claim::LacksVotes(id, view.role, votes.weakest()));
         let refusal = |event: &Event| match *event {
             Event::VoteRefused { candidate, reason, .. }
-            | Event::Leadership(LeadershipEvent::PreVoteAnswered {
-                candidate,
-                refusal: Some(reason),
-            }) if candidate == id => Some(reason),
+            | Event::Leadership(LeadershipEvent::PreVoteAnswered { candidate, refusal: Some(reason) })
+                if candidate == id =>
+            {
+                Some(reason)
+            }
             _ => None,
         };
         // A node that cannot win starts again and again, so the answers to its last attempts count, too.
@@ -162,10 +163,7 @@ impl Chain<'_> {
             Role::Candidate | Role::PreCandidate => began.or(Some(span.from)),
             Role::Follower | Role::Leader => None,
         });
-        for voter in voters
-            .into_iter()
-            .filter(|voter| *voter != id && !view.votes.contains(voter))
-        {
+        for voter in voters.into_iter().filter(|voter| *voter != id && !view.votes.contains(voter)) {
             if self.fault_between(id, voter, at) {
                 continue;
             }
@@ -204,14 +202,9 @@ impl Chain<'_> {
         let best_informed = || {
             let running = self.members(at).into_iter().filter_map(|id| self.node(id, at));
             let knowing = running.filter(|node| node.view().commit_index >= index);
-            knowing
-                .max_by_key(|node| node.view().role == Role::Leader)
-                .map(|node| node.view().id)
+            knowing.max_by_key(|node| node.view().role == Role::Leader).map(|node| node.view().id)
         };
-        let Some(id) = id
-            .or_else(best_informed)
-            .or(leader.as_ref().map(|leader| leader.view().id))
-        else {
+        let Some(id) = id.or_else(best_informed).or(leader.as_ref().map(|leader| leader.view().id)) else {
             return self.no_leader(at);
         };
         let Some(node) = self.running(id, at) else { return };
@@ -259,9 +252,8 @@ impl Chain<'_> {
         }
         // An entry of an earlier term waits for the leader's first own one.
         let own = (index.0..=view.last_index().0).map(LogIndex);
-        let awaited = own
-            .into_iter()
-            .find(|it| !is_held || view.entry(*it).is_some_and(|entry| entry.term == view.term));
+        let awaited =
+            own.into_iter().find(|it| !is_held || view.entry(*it).is_some_and(|entry| entry.term == view.term));
         let awaited = awaited.map(|index| (index, copies_of(index)));
         if is_held && !leader.core().edits().is_empty() {
             self.add(at, Claim::CountedInEarlierTerm(id, index, term));
@@ -451,23 +443,11 @@ impl Chain<'_> {
     }
 
     fn add_flight(&mut self, at: Instant, flight: &Flight, claim: Claim) {
-        let arriving = Arriving {
-            message: flight.id,
-            sent: flight.sent,
-            arrives: flight.ends,
-            summary: flight.summary,
-        };
-        let message = Some(Message {
-            to: flight.to,
-            flight: arriving,
-        });
+        let arriving =
+            Arriving { message: flight.id, sent: flight.sent, arrives: flight.ends, summary: flight.summary };
+        let message = Some(Message { to: flight.to, flight: arriving });
         let term = Some(flight.summary.term());
-        self.add_link(Link {
-            at,
-            claim,
-            term,
-            message,
-        });
+        self.add_link(Link { at, claim, term, message });
     }
 
     /// Adds the faults that last at an instant. The recording does not say which of them did the harm.

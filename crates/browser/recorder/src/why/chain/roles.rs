@@ -255,9 +255,7 @@ impl Chain<'_> {
         };
         let after = step.node.view();
         let is_set = step.find(|event| matches!(event, Event::ElectionTimerSet { .. }).then_some(()));
-        let mut messages = (0..=step.events.len())
-            .rev()
-            .filter_map(|position| step.message(position));
+        let mut messages = (0..=step.events.len()).rev().filter_map(|position| step.message(position));
         let of_leader = messages.find(|message| {
             (Some(message.flight.message.from), message.flight.summary.term()) == (after.leader, after.term)
         });

@@ -37,11 +37,7 @@ impl Chain<'_> {
             Told::Paused { ref nodes, is_paused } => {
                 for &id in nodes {
                     let changed = self.change_near(id, at, |node| node.is_paused() == is_paused);
-                    let claim = if is_paused {
-                        Claim::Paused(id)
-                    } else {
-                        Claim::Resumed(id)
-                    };
+                    let claim = if is_paused { Claim::Paused(id) } else { Claim::Resumed(id) };
                     self.add(changed.unwrap_or(at), claim);
                 }
                 at = self.with_same_faults(at);
@@ -83,9 +79,7 @@ impl Chain<'_> {
                 self.pre_candidacy(node, at);
                 Topic::Role(node)
             }
-            Told::TimesOut {
-                node, term: Some(term), ..
-            }
+            Told::TimesOut { node, term: Some(term), .. }
             | Told::Stands { node, term, .. }
             | Told::Competes { node, term } => {
                 self.candidacy(node, term, at);
@@ -147,14 +141,8 @@ impl Chain<'_> {
                 Topic::Leads(leader)
             }
 
-            Told::Written {
-                leader: node, index, ..
-            }
-            | Told::Adds {
-                leader: node,
-                last: index,
-                ..
-            }
+            Told::Written { leader: node, index, .. }
+            | Told::Adds { leader: node, last: index, .. }
             | Told::Copies { node, last: index, .. }
             | Told::SuccessorHas { node, index }
             | Told::Forgets { node, index }
@@ -167,27 +155,16 @@ impl Chain<'_> {
                 self.overwritten_entry(node, index, at);
                 Topic::Overwritten(node, index)
             }
-            Told::CaughtUp {
-                ref nodes,
-                index,
-                missed,
-                ..
-            } => {
+            Told::CaughtUp { ref nodes, index, missed, .. } => {
                 let node = *nodes.first()?;
                 let first = LogIndex(index.0.saturating_sub(missed).saturating_add(1));
                 at = self.while_running(node, at);
                 self.catching_up(node, first, at);
                 Topic::CaughtUp(node, first)
             }
-            Told::Committed {
-                leader: node, index, ..
-            }
-            | Told::Commits {
-                leader: node, index, ..
-            }
-            | Told::CountsAbsent {
-                leader: node, index, ..
-            }
+            Told::Committed { leader: node, index, .. }
+            | Told::Commits { leader: node, index, .. }
+            | Told::CountsAbsent { leader: node, index, .. }
             | Told::Protects { node, index, .. } => {
                 self.commit(node, index, at);
                 Topic::Committed(Some(node), index)
@@ -217,22 +194,12 @@ impl Chain<'_> {
             }
             Told::Members { .. } => self.configuration(self.cluster(at).leader()?.id, at)?,
 
-            Told::Done {
-                ref write,
-                answer,
-                ref nodes,
-                ..
-            } => {
+            Told::Done { ref write, answer, ref nodes, .. } => {
                 let node = *nodes.first()?;
                 at = self.while_running(node, at);
                 self.effect(node, write, answer, at)
             }
-            Told::Answered {
-                ref operation,
-                result,
-                detour,
-                ..
-            } => self.answer(operation, result, detour, at),
+            Told::Answered { ref operation, result, detour, .. } => self.answer(operation, result, detour, at),
             Told::AnsweredMany { .. } => {
                 self.last_ended_call(at);
                 Topic::Call(WhichCall::Last, None)
@@ -285,15 +252,12 @@ impl Chain<'_> {
     /// Explains why a voter has just said no to a candidate, and why the candidate has asked.
     fn refusal(&mut self, voter: NodeId, candidate: NodeId, at: Instant) {
         let reason = |event: &Event| match *event {
-            Event::VoteRefused {
-                candidate: asker,
-                reason,
-                ..
+            Event::VoteRefused { candidate: asker, reason, .. }
+            | Event::Leadership(LeadershipEvent::PreVoteAnswered { candidate: asker, refusal: Some(reason) })
+                if asker == candidate =>
+            {
+                Some(reason)
             }
-            | Event::Leadership(LeadershipEvent::PreVoteAnswered {
-                candidate: asker,
-                refusal: Some(reason),
-            }) if asker == candidate => Some(reason),
             _ => None,
         };
         if let Some(step) = self.past(voter).last_step(at, |event| reason(event).is_some())
@@ -357,10 +321,7 @@ impl Chain<'_> {
 
     /// Explains what a write has done to the queue of a node. If the queue does not show that, explains the call.
     fn effect(&mut self, id: NodeId, write: &Write, answer: Answer, at: Instant) -> Topic {
-        let has = |queue, item| {
-            self.node(id, at)
-                .is_some_and(|node| Wanted(Some(queue), item).is_on(&node))
-        };
+        let has = |queue, item| self.node(id, at).is_some_and(|node| Wanted(Some(queue), item).is_on(&node));
         match (write, answer) {
             (&Write::Push { qid, item }, _) if has(qid, item) => {
                 self.item(id, Some(qid), item, at);

@@ -121,10 +121,9 @@ impl Oracle {
     pub(super) fn last_pushes(&self, at: Instant) -> impl Iterator<Item = (QueueId, i64)> {
         let earlier = self.events.iter().rev().filter(move |event| event.at <= at);
         let pushes = earlier.filter_map(|event| match &event.what {
-            RunEventKind::Invoked {
-                operation: Operation::Write(write),
-                ..
-            } => write.pushes().map(|(queue, items)| (queue, items[0])),
+            RunEventKind::Invoked { operation: Operation::Write(write), .. } => {
+                write.pushes().map(|(queue, items)| (queue, items[0]))
+            }
             _ => None,
         });
         pushes.step_by(3).take(3)
@@ -136,26 +135,18 @@ impl Oracle {
 
     fn happened(&self, at: Instant, is_it: impl Fn(&RunEventKind) -> bool) -> bool {
         let first = self.events.partition_point(|event| event.at < at);
-        self.events[first..]
-            .iter()
-            .take_while(|event| event.at == at)
-            .any(|event| is_it(&event.what))
+        self.events[first..].iter().take_while(|event| event.at == at).any(|event| is_it(&event.what))
     }
 
     fn reported(&self, id: NodeId, at: Instant, is_it: impl Fn(&NodeEvent) -> bool) -> bool {
-        self.happened(
-            at,
-            |what| matches!(what, RunEventKind::Reported { node, event } if *node == id && is_it(event)),
-        )
+        self.happened(at, |what| matches!(what, RunEventKind::Reported { node, event } if *node == id && is_it(event)))
     }
 
     fn confirms_message(&self, link: &Link, Message { to, flight }: Message) -> bool {
         let was_sent = self.reported(flight.message.from, flight.sent, |event| {
             matches!(*event, NodeEvent::Sent { message, to: receiver, summary, .. } if (message, receiver, summary) == (flight.message, to, flight.summary))
         });
-        let receipt = NodeEvent::Received {
-            message: flight.message,
-        };
+        let receipt = NodeEvent::Received { message: flight.message };
         let is_receipt = |event: &RunEvent| matches!(&event.what, RunEventKind::Reported { event: reported, .. } if *reported == receipt);
         was_sent
             && match link.claim {
@@ -180,19 +171,13 @@ impl Oracle {
             is(id, holds) && !self.node(*id, before(at)).is_some_and(holds)
         };
         let leads = |node: &Node| node.view().role == Role::Leader;
-        let is_from = |sender: &NodeId| {
-            link.message
-                .is_some_and(|message| message.flight.message.from == *sender)
-        };
+        let is_from = |sender: &NodeId| link.message.is_some_and(|message| message.flight.message.from == *sender);
         let adds = |id: &NodeId, index: &LogIndex, is_it: &dyn Fn(&Payload<Command>) -> bool| {
             becomes(id, &|node| leads(node) && payload(node, *index).is_some_and(is_it))
         };
         let voters = |node: &Node| {
             let configuration = node.view().configuration;
-            configuration
-                .ids()
-                .filter(|id| configuration.standing(*id) == Standing::Voter)
-                .count()
+            configuration.ids().filter(|id| configuration.standing(*id) == Standing::Voter).count()
         };
         match &link.claim {
             Claim::Crashed(id) => {

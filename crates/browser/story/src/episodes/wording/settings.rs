@@ -8,10 +8,7 @@ pub(super) fn new_values(setting: Setting) -> String {
         Setting::Rules { off: 1 } => "The nodes now do without one rule of Raft.".to_owned(),
         Setting::Rules { off } => format!("The nodes now do without {off} rules of Raft."),
         Setting::Extensions => "The nodes use the new setting at once.".to_owned(),
-        Setting::Network {
-            delay_ms: (least, most),
-            loss_percent,
-        } => {
+        Setting::Network { delay_ms: (least, most), loss_percent } => {
             let delay = if least == most {
                 format!("Messages now take {least} ms.")
             } else {
@@ -23,24 +20,13 @@ pub(super) fn new_values(setting: Setting) -> String {
             let loss = format!("About {loss_percent} % of them get lost.");
             format!("{delay} {loss}")
         }
-        Setting::Link {
-            from,
-            to,
-            delay_ms,
-            loss_percent: 0,
-        } => format!("Messages from {from} to {to} now take {delay_ms} ms."),
-        Setting::Link {
-            from,
-            to,
-            delay_ms,
-            loss_percent,
-        } => {
+        Setting::Link { from, to, delay_ms, loss_percent: 0 } => {
+            format!("Messages from {from} to {to} now take {delay_ms} ms.")
+        }
+        Setting::Link { from, to, delay_ms, loss_percent } => {
             format!("Messages from {from} to {to} now take {delay_ms} ms, and {loss_percent} % get lost.")
         }
-        Setting::Timers {
-            timeout_ms: (least, most),
-            heartbeat_ms,
-        } => {
+        Setting::Timers { timeout_ms: (least, most), heartbeat_ms } => {
             format!("The timeout is now {least} to {most} ms. Heartbeats leave every {heartbeat_ms} ms.")
         }
     }

@@ -49,14 +49,8 @@ impl Etcd {
         let ports = free_ports(2 * NODES).map_err(|error| error.to_string())?;
         let address = |port: u16| format!("http://127.0.0.1:{port}");
         let (peers, clients) = ports.split_at(NODES);
-        let members: Vec<String> = (0..NODES)
-            .map(|node| format!("n{node}={}", address(peers[node])))
-            .collect();
-        let mut etcd = Etcd {
-            interface,
-            nodes: Vec::new(),
-            leader: String::new(),
-        };
+        let members: Vec<String> = (0..NODES).map(|node| format!("n{node}={}", address(peers[node]))).collect();
+        let mut etcd = Etcd { interface, nodes: Vec::new(), leader: String::new() };
         for node in 0..NODES {
             let (peer, client) = (address(peers[node]), address(clients[node]));
             let child = Command::new(program)
@@ -86,26 +80,16 @@ impl Etcd {
 
 /// Reports whether a node is the leader. Returns `None` if it does not answer.
 fn is_leader(client: &str) -> Option<bool> {
-    let agent = ureq::Agent::config_builder()
-        .timeout_global(Some(ANSWER_MAX))
-        .build()
-        .new_agent();
-    let status = agent
-        .post(format!("{client}/v3/maintenance/status"))
-        .send_json(json!({}));
+    let agent = ureq::Agent::config_builder().timeout_global(Some(ANSWER_MAX)).build().new_agent();
+    let status = agent.post(format!("{client}/v3/maintenance/status")).send_json(json!({}));
     let status: Value = status.ok()?.body_mut().read_json().ok()?;
     Some(status.get("leader")?.as_str()? == status.get("header")?.get("member_id")?.as_str()?)
 }
 
 fn free_ports(count: usize) -> std::io::Result<Vec<u16>> {
     // All ports stay in use until the last one is found, so that none is returned twice.
-    let listeners: Vec<TcpListener> = (0..count)
-        .map(|_| TcpListener::bind("127.0.0.1:0"))
-        .collect::<Result<_, _>>()?;
-    listeners
-        .iter()
-        .map(|listener| Ok(listener.local_addr()?.port()))
-        .collect()
+    let listeners: Vec<TcpListener> = (0..count).map(|_| TcpListener::bind("127.0.0.1:0")).collect::<Result<_, _>>()?;
+    listeners.iter().map(|listener| Ok(listener.local_addr()?.port())).collect()
 }
 
 impl RunningCluster for Etcd {
@@ -114,20 +98,13 @@ impl RunningCluster for Etcd {
         if self.interface == Interface::Grpc {
             let started = peers::start(&["etcd", &address, &clients.to_string(), &time.as_secs().to_string()]);
             let output = started.map_err(|why| format!("gRPC {why}"))?.wait_with_output();
-            let latencies = output
-                .ok()
-                .and_then(|output| serde_json::from_slice(&output.stdout).ok());
+            let latencies = output.ok().and_then(|output| serde_json::from_slice(&output.stdout).ok());
             return latencies
                 .ok_or_else(|| format!("{PEERS} printed no result for etcd. Install it from the same version as ftq"));
         }
         // The key "items" and the value "42", in Base64.
         let body = json!({ "key": "aXRlbXM=", "value": "NDI=" });
-        load::run(
-            &Writes::new(address, [("/v3/kv/put".to_owned(), body)])?,
-            clients,
-            time,
-            signals,
-        )
+        load::run(&Writes::new(address, [("/v3/kv/put".to_owned(), body)])?, clients, time, signals)
     }
 
     fn processes(&self) -> Vec<u32> {

@@ -41,10 +41,7 @@ pub(super) fn measure(dir: &Path, items: usize, signals: &Signals) -> Result<Ful
         cluster.submit(Operation::Write(Write::CreateQueue { label: Label(label) }))?;
     }
     for push in 0..items / ITEMS_AT_ONCE_MAX {
-        let (qid, first) = (
-            QueueId((push % QUEUES + 1) as u64),
-            10_000_000 + push * ITEMS_AT_ONCE_MAX,
-        );
+        let (qid, first) = (QueueId((push % QUEUES + 1) as u64), 10_000_000 + push * ITEMS_AT_ONCE_MAX);
         let write = Write::push(qid, (first as i64..).take(ITEMS_AT_ONCE_MAX).collect());
         cluster.submit(Operation::Write(write.ok_or("a push has too many items")?))?;
     }
@@ -65,9 +62,5 @@ pub(super) fn measure(dir: &Path, items: usize, signals: &Signals) -> Result<Ful
         }
         node_bytes = node_bytes.max(memory(&cluster));
     }
-    Ok(Full {
-        items,
-        node_bytes,
-        start_ms: median(&starts).unwrap_or_default(),
-    })
+    Ok(Full { items, node_bytes, start_ms: median(&starts).unwrap_or_default() })
 }

@@ -38,9 +38,7 @@ impl Writes {
     ) -> Result<Arc<Writes>, String> {
         let requests = writes.into_iter().map(|(path, body)| {
             let request = Request::post(path).header(header::HOST, &address);
-            request
-                .header(header::CONTENT_TYPE, "application/json")
-                .body(body.to_string())
+            request.header(header::CONTENT_TYPE, "application/json").body(body.to_string())
         });
         let requests = requests.collect::<Result<_, _>>().map_err(|error| error.to_string())?;
         Ok(Arc::new(Writes { address, requests }))
@@ -96,11 +94,7 @@ async fn write(
         None => connection.insert(connect(address).await?),
     };
     let (head, mut body) = connection.send_request(request).await?.into_parts();
-    while poll_fn(|context| Pin::new(&mut body).poll_frame(context))
-        .await
-        .transpose()?
-        .is_some()
-    {}
+    while poll_fn(|context| Pin::new(&mut body).poll_frame(context)).await.transpose()?.is_some() {}
     if !head.status.is_success() {
         return Err(format!("a write was answered with {}", head.status).into());
     }

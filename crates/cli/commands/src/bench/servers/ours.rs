@@ -50,24 +50,16 @@ impl Ours {
         let create = Operation::Write(Write::CreateQueue { label: Label(1) });
         let made = client.submit_while(create, START_MAX, || !signals.received());
         match (made.result, made.leaders.last()) {
-            (Ok(Answer::Qid(queue)), Some(leader)) => Ok(Ours {
-                supervisor,
-                config,
-                client,
-                queue,
-                leader: *leader,
-                signals: signals.clone(),
-            }),
+            (Ok(Answer::Qid(queue)), Some(leader)) => {
+                Ok(Ours { supervisor, config, client, queue, leader: *leader, signals: signals.clone() })
+            }
             (result, _) => Err(format!("no queue can be created: {result:?}")),
         }
     }
 
     /// Pushes an item, and waits for the answer.
     fn push(&self) -> Result<OperationResult, String> {
-        let write = Write::Push {
-            qid: self.queue,
-            item: 42,
-        };
+        let write = Write::Push { qid: self.queue, item: 42 };
         self.submit(Operation::Write(write))
     }
 
@@ -76,9 +68,7 @@ impl Ours {
     /// # Errors
     /// The operation was refused, or not answered in time.
     pub(super) fn submit(&self, operation: Operation) -> Result<OperationResult, String> {
-        let done = self
-            .client
-            .submit_while(operation, START_MAX, || !self.signals.received());
+        let done = self.client.submit_while(operation, START_MAX, || !self.signals.received());
         match done.result {
             Ok(_) => Ok(done),
             Err(failure) => Err(format!("an operation failed: {failure:?}")),

@@ -47,9 +47,7 @@ async fn client(connection: ClusterClient, qid: QueueId, until: Instant, signals
             break;
         }
         let (sender, answer) = oneshot::channel();
-        connection.start(Operation::Write(write), None, ANSWER_MAX, move |done| {
-            drop(sender.send(done))
-        });
+        connection.start(Operation::Write(write), None, ANSWER_MAX, move |done| drop(sender.send(done)));
         let done = answer.await.map_err(|error| error.to_string())?;
         done.result.map_err(|failure| format!("a write failed: {failure:?}"))?;
         latencies.push(u32::try_from(since.elapsed().as_micros()).unwrap_or(u32::MAX));

@@ -31,12 +31,7 @@ impl Message {
 
     /// Returns the record that grants this message, if it is a pre-vote.
     pub(super) fn grant(&self) -> Option<String> {
-        let MessageSummary::PreVote {
-            term,
-            last_log_index,
-            last_log_term,
-        } = self.summary
-        else {
+        let MessageSummary::PreVote { term, last_log_index, last_log_term } = self.summary else {
             return None;
         };
         Some(format!(
@@ -51,32 +46,19 @@ impl fmt::Display for Message {
         let range = |prev, last, commit| format!(", prev |-> {prev}, last |-> {last}, commit |-> {commit}");
         let to = format!(", to |-> {}", self.to.0);
         let (kind, fields) = match self.summary {
-            MessageSummary::RequestVote {
-                last_log_index,
-                last_log_term,
-                ..
-            } => (
-                "RequestVote",
-                format!(", last |-> {last_log_index}, lastTerm |-> {}", last_log_term.0),
-            ),
+            MessageSummary::RequestVote { last_log_index, last_log_term, .. } => {
+                ("RequestVote", format!(", last |-> {last_log_index}, lastTerm |-> {}", last_log_term.0))
+            }
             MessageSummary::Vote { granted: true, .. } => ("Vote", to),
             MessageSummary::PreVote { .. } => ("PreVote", String::new()),
             MessageSummary::PreVoteAnswer { granted: true, .. } => ("PreVoteGrant", to),
-            MessageSummary::Heartbeat {
-                prev_log_index,
-                leader_commit,
-                ..
-            } => ("Append", range(prev_log_index, prev_log_index, leader_commit)),
-            MessageSummary::Append {
-                first,
-                last,
-                leader_commit,
-                ..
-            } => ("Append", range(first.prev(), last, leader_commit)),
-            MessageSummary::Snapshot {
-                last_included_index: last,
-                ..
-            } => ("Snapshot", range(last, last, last)),
+            MessageSummary::Heartbeat { prev_log_index, leader_commit, .. } => {
+                ("Append", range(prev_log_index, prev_log_index, leader_commit))
+            }
+            MessageSummary::Append { first, last, leader_commit, .. } => {
+                ("Append", range(first.prev(), last, leader_commit))
+            }
+            MessageSummary::Snapshot { last_included_index: last, .. } => ("Snapshot", range(last, last, last)),
             MessageSummary::Matched { match_index, .. } => ("Ack", format!(", last |-> {match_index}")),
             MessageSummary::Rejoin { .. } => ("Rejoin", format!(", nonce |-> {}", self.wipes)),
             // Of all other messages, only the term has an effect.

@@ -16,10 +16,7 @@ use raft_core::{
 pub(crate) fn command() -> impl Strategy<Value = Command> {
     let write = prop_oneof![
         any::<i64>().prop_map(|label| Write::CreateQueue { label: Label(label) }),
-        (any::<u64>(), any::<i64>()).prop_map(|(qid, item)| Write::Push {
-            qid: QueueId(qid),
-            item
-        }),
+        (any::<u64>(), any::<i64>()).prop_map(|(qid, item)| Write::Push { qid: QueueId(qid), item }),
         any::<u64>().prop_map(|qid| Write::Pop { qid: QueueId(qid) }),
         (any::<u64>(), vec(any::<i64>(), 2..5))
             .prop_map(|(qid, items)| Write::push(QueueId(qid), items).expect("the number of items is allowed")),
@@ -48,17 +45,12 @@ pub(crate) fn entry() -> impl Strategy<Value = Entry<Command>> {
         1 => any::<u64>().prop_map(|nonce| Payload::Command(Command::NameHistory { nonce })),
         1 => any::<u8>().prop_map(|member| Payload::Command(Command::AdmitDisk { member })),
     ];
-    (any::<u64>(), payload).prop_map(|(term, payload)| Entry {
-        term: Term(term),
-        payload,
-    })
+    (any::<u64>(), payload).prop_map(|(term, payload)| Entry { term: Term(term), payload })
 }
 
 pub(crate) fn hard_state() -> impl Strategy<Value = HardState> {
-    (any::<u64>(), proptest::option::of(1..=9_u8)).prop_map(|(term, vote)| HardState {
-        term: Term(term),
-        voted_for: vote.map(NodeId),
-    })
+    (any::<u64>(), proptest::option::of(1..=9_u8))
+        .prop_map(|(term, vote)| HardState { term: Term(term), voted_for: vote.map(NodeId) })
 }
 
 pub(crate) fn message() -> impl Strategy<Value = Message<Command>> {
@@ -68,22 +60,16 @@ pub(crate) fn message() -> impl Strategy<Value = Message<Command>> {
     let outcome = prop_oneof![
         index().prop_map(|match_index| AppendOutcome::Matched { match_index }),
         (index(), proptest::option::of(term()), index()).prop_map(|(prev_log_index, conflict_term, conflict_index)| {
-            AppendOutcome::Conflict {
-                prev_log_index,
-                conflict_term,
-                conflict_index,
-            }
+            AppendOutcome::Conflict { prev_log_index, conflict_term, conflict_index }
         }),
         Just(AppendOutcome::StaleTerm),
     ];
     prop_oneof![
-        (term(), index(), term()).prop_map(
-            |(term, last_log_index, last_log_term)| Message::RequestVote(RequestVote {
-                term,
-                last_log_index,
-                last_log_term
-            })
-        ),
+        (term(), index(), term()).prop_map(|(term, last_log_index, last_log_term)| Message::RequestVote(RequestVote {
+            term,
+            last_log_index,
+            last_log_term
+        })),
         (term(), any::<bool>())
             .prop_map(|(term, granted)| Message::RequestVoteReply(RequestVoteReply { term, granted })),
         (term(), index(), term(), vec(entry(), 0..5), index(), round()).prop_map(
@@ -99,35 +85,21 @@ pub(crate) fn message() -> impl Strategy<Value = Message<Command>> {
             }
         ),
         (term(), outcome, round()).prop_map(|(term, outcome, read_round)| {
-            Message::AppendEntriesReply(AppendEntriesReply {
-                term,
-                outcome,
-                read_round,
-            })
+            Message::AppendEntriesReply(AppendEntriesReply { term, outcome, read_round })
         }),
     ]
 }
 
 pub(crate) fn envelope() -> impl Strategy<Value = Envelope> {
-    (
-        1..=9_u8,
-        any::<u32>(),
-        any::<u64>(),
-        any::<u64>(),
-        any::<u64>(),
-        message(),
-    )
-        .prop_map(|(from, boot, number, sent_us, deliver_us, frame)| Envelope {
-            message: MessageId {
-                from: NodeId(from),
-                boot,
-                number,
-            },
+    (1..=9_u8, any::<u32>(), any::<u64>(), any::<u64>(), any::<u64>(), message()).prop_map(
+        |(from, boot, number, sent_us, deliver_us, frame)| Envelope {
+            message: MessageId { from: NodeId(from), boot, number },
             epoch: Epoch(number % 3),
             sent_at: Instant(sent_us),
             deliver_at: Instant(deliver_us),
             frame,
-        })
+        },
+    )
 }
 
 fn configuration() -> impl Strategy<Value = Payload<Command>> {

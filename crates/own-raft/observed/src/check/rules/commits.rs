@@ -69,12 +69,7 @@ pub(super) fn check_bound(history: &History<'_>) -> Option<WrongStep> {
     for (position, node, event) in history.steps() {
         if let Some(arrival) = history.arrival(event).filter(|it| is_from_leader(it.message)) {
             let known = heard.entry(node).or_default();
-            *known = (
-                arrival.message.term.or(known.0),
-                last_index(arrival.message),
-                arrival.sent_at,
-            )
-                .max(*known);
+            *known = (arrival.message.term.or(known.0), last_index(arrival.message), arrival.sent_at).max(*known);
         } else if matches!(&event.kind, Kind::Send(message) if is_from_leader(message)) {
             heard.remove(&node);
         } else if let Kind::Apply(index, entry) = &event.kind {

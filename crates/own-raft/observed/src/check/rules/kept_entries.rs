@@ -51,10 +51,7 @@ pub(super) fn check(history: &History<'_>) -> Option<WrongStep> {
             Kind::Role(Role::Leader) => it.led = event.term,
             Kind::Role(Role::Candidate) => it.stood = position,
             Kind::Append(append) if event.term == it.heard && event.term != it.led => {
-                let last = append
-                    .index
-                    .saturating_add(append.entries.len() as u64)
-                    .saturating_sub(1);
+                let last = append.index.saturating_add(append.entries.len() as u64).saturating_sub(1);
                 it.accepted = it.accepted.max(Some((last, position)));
             }
             Kind::Vote(vote) => {
@@ -73,11 +70,7 @@ pub(super) fn check(history: &History<'_>) -> Option<WrongStep> {
                     let (rule, cause, between) = if it.started > accepted {
                         (STORAGE, it.started, " It has restarted in between.")
                     } else if let Some(short) = it.short_appends.get(&Some(end)).or(it.short_appends.get(&None)) {
-                        (
-                            CONFLICT,
-                            *short,
-                            " An append with fewer entries has arrived after a longer one.",
-                        )
+                        (CONFLICT, *short, " An append with fewer entries has arrived after a longer one.")
                     } else {
                         (REQUEST, accepted, "")
                     };

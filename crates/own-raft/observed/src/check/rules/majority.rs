@@ -10,9 +10,7 @@ const RULE: &str = "A node leads a term only after a majority of all nodes has v
 
 pub(super) fn check(history: &History<'_>) -> Option<WrongStep> {
     // Without one readable vote, any message may be a vote.
-    history
-        .steps()
-        .find(|(.., event)| matches!(&event.kind, Kind::Vote(vote) if vote.voter != vote.candidate))?;
+    history.steps().find(|(.., event)| matches!(&event.kind, Kind::Vote(vote) if vote.voter != vote.candidate))?;
     // The highest term in which a candidate's request has reached a voter.
     let mut asked: HashMap<(Node, Node), u64> = HashMap::new();
     // The term of the vote that a node is about to send, and of each sent message that may be a vote.
@@ -27,10 +25,7 @@ pub(super) fn check(history: &History<'_>) -> Option<WrongStep> {
                 let highest = asked.entry((arrival.from, node)).or_default();
                 *highest = term.max(*highest);
             } else if let Some(term) = grants.get(&arrival.sent_at).filter(|_| arrival.from != node) {
-                votes
-                    .entry((node, *term))
-                    .or_default()
-                    .push((arrival.from, arrival.sent_at));
+                votes.entry((node, *term)).or_default().push((arrival.from, arrival.sent_at));
             }
         }
         match (&event.kind, event.term) {
@@ -85,9 +80,6 @@ fn count(
     if let Some(voter) = repeated {
         text += &format!(" The vote of {voter} has arrived twice, and counts only once.");
     }
-    let positions: Vec<usize> = [position]
-        .into_iter()
-        .chain(votes.iter().map(|(_, at)| *at).take(3))
-        .collect();
+    let positions: Vec<usize> = [position].into_iter().chain(votes.iter().map(|(_, at)| *at).take(3)).collect();
     Some(history.accuse(RULE, &positions, text))
 }

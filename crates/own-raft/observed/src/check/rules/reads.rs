@@ -58,17 +58,8 @@ fn replicated_words<'a>(history: &History<'a>) -> Option<HashSet<&'a str>> {
         }
     }
     let mut words = HashSet::new();
-    for (place, _) in holders
-        .iter()
-        .filter(|(_, nodes)| 2 * nodes.count_ones() as usize > history.voters)
-    {
-        words.extend(
-            entries
-                .get(place)?
-                .command
-                .iter()
-                .flat_map(|command| command.split(' ')),
-        );
+    for (place, _) in holders.iter().filter(|(_, nodes)| 2 * nodes.count_ones() as usize > history.voters) {
+        words.extend(entries.get(place)?.command.iter().flat_map(|command| command.split(' ')));
     }
     Some(words)
 }

@@ -24,16 +24,11 @@ pub(super) const VAULT_ADDRESS: &str = "serving cluster requests";
 const ANNOUNCEMENT_US: i64 = 1_000_000;
 
 fn is_of_agent(line: &str) -> bool {
-    ["agent", "consul", "nomad", "worker: ", "@module"]
-        .iter()
-        .any(|word| line.contains(word))
+    ["agent", "consul", "nomad", "worker: ", "@module"].iter().any(|word| line.contains(word))
 }
 
 pub(super) fn is_its(line: &str) -> bool {
-    is_of_agent(line)
-        && [NEW_LEADER, NO_LEADER, ACQUIRED, LOST]
-            .iter()
-            .any(|it| line.contains(it))
+    is_of_agent(line) && [NEW_LEADER, NO_LEADER, ACQUIRED, LOST].iter().any(|it| line.contains(it))
 }
 
 pub(super) fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
@@ -73,12 +68,7 @@ pub(super) fn read(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> {
 /// Reports whether the last event is the shutdown of the line's node.
 fn is_ending(cluster: &mut Cluster) -> bool {
     let own = cluster.stream().node;
-    cluster
-        .builder
-        .run
-        .events
-        .last()
-        .is_some_and(|last| last.node == own && last.kind == Trouble::Shutdown.into())
+    cluster.builder.run.events.last().is_some_and(|last| last.node == own && last.kind == Trouble::Shutdown.into())
 }
 
 /// Reads a change of the role. The agent reports it later than its Raft, so it counts only until a line of the Raft names the node.
@@ -89,11 +79,7 @@ pub(super) fn read_role(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> 
     if it.phrase == LOST {
         cluster.push_as_leader(it, None);
     }
-    let role = if it.phrase == LOST {
-        Role::Follower
-    } else {
-        Role::Leader
-    };
+    let role = if it.phrase == LOST { Role::Follower } else { Role::Leader };
     cluster.push(it, None, Kind::Role(role));
     Some(())
 }
@@ -114,10 +100,7 @@ pub(super) fn read_name(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<()> 
             let at = after(rest, "tcp/").unwrap_or(rest).split_once(')')?.0;
             (name.rsplit([' ', '"']).next()?, at.to_owned())
         }
-        _ => (
-            field(it.after, "name")?,
-            format!("{}:{}", field(it.after, "IP")?, field(it.after, "Port")?),
-        ),
+        _ => (field(it.after, "name")?, format!("{}:{}", field(it.after, "IP")?, field(it.after, "Port")?)),
     };
     let (name, node) = (address(name, cluster), address(&at, cluster));
     // A server can get the former address of another, so only its first one counts.

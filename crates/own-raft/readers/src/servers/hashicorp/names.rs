@@ -14,27 +14,19 @@ pub(super) fn peer(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<Node> {
     if let Some((id, at)) = field(it.after, "ID").zip(field(it.after, "Address")) {
         return Some(server_named(id, at, cluster));
     }
-    if let Some(server) = ["{Voter ", "{Nonvoter ", "{Staging "]
-        .into_iter()
-        .find_map(|start| after(it.after, start))
-    {
+    if let Some(server) = ["{Voter ", "{Nonvoter ", "{Staging "].into_iter().find_map(|start| after(it.after, start)) {
         let (id, at) = server.split_once('}')?.0.split_once(' ')?;
         return Some(server_named(id, at, cluster));
     }
-    let next_word = it
-        .after
-        .strip_prefix(' ')
-        .and_then(|rest| rest.split(' ').find(|word| !["to", "peer"].contains(word)));
+    let next_word =
+        it.after.strip_prefix(' ').and_then(|rest| rest.split(' ').find(|word| !["to", "peer"].contains(word)));
     in_field(it, &["server-id", "peer"], cluster).or_else(|| Some(address(next_word?.trim_end_matches(':'), cluster)))
 }
 
 /// Returns the node in the first of these fields that has a value.
 pub(super) fn in_field(it: &Sentence<'_>, keys: &[&str], cluster: &mut Cluster) -> Option<Node> {
     let mut values = keys.iter().filter_map(|key| field(it.after, key));
-    Some(address(
-        values.find(|value| value.starts_with(|sign: char| !"{<".contains(sign)))?,
-        cluster,
-    ))
+    Some(address(values.find(|value| value.starts_with(|sign: char| !"{<".contains(sign)))?, cluster))
 }
 
 /// Returns the node in the quotes after these words, as earlier versions name it.
@@ -62,11 +54,7 @@ pub(super) fn speaker(it: &Sentence<'_>, cluster: &mut Cluster) -> Option<Node> 
     let is_shared = |own: &String| ["0.0.0.0:", "[::]:", ":"].iter().any(|any| own.starts_with(any));
     if !is_json(it.text) {
         let own = own?;
-        let own = if is_shared(&own) {
-            format!("{own} #{}", cluster.stream().file + 1)
-        } else {
-            own
-        };
+        let own = if is_shared(&own) { format!("{own} #{}", cluster.stream().file + 1) } else { own };
         return Some(cluster.speaker(&own));
     }
     let node = cluster.stream().node?;

@@ -47,14 +47,8 @@ impl Story {
 
     /// Adds the write to the log.
     fn stands(&mut self, operation: &str, sequence: u64) {
-        let Operation::Write(write) = operation.parse().unwrap() else {
-            panic!("{operation} is no write")
-        };
-        self.logged(&Command::Write {
-            session: SESSION,
-            sequence: Sequence(sequence),
-            write,
-        });
+        let Operation::Write(write) = operation.parse().unwrap() else { panic!("{operation} is no write") };
+        self.logged(&Command::Write { session: SESSION, sequence: Sequence(sequence), write });
     }
 
     fn is_told(&mut self, call: CallId, result: Result<Answer, QueueError>) {

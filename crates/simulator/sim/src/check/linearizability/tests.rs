@@ -22,9 +22,7 @@ fn history(lines: &str) -> History {
                 Some(("queue", qid)) => Ok(Answer::Qid(QueueId(qid.parse().unwrap()))),
                 Some(("item", item)) => Ok(Answer::Item(item.parse().unwrap())),
                 Some(("size", size)) => Ok(Answer::Size(size.parse().unwrap())),
-                Some(("taken", qid)) => Err(QueueError::LabelTaken {
-                    qid: QueueId(qid.parse().unwrap()),
-                }),
+                Some(("taken", qid)) => Err(QueueError::LabelTaken { qid: QueueId(qid.parse().unwrap()) }),
                 _ => match rest {
                     "ok" => Ok(Answer::Pushed),
                     "empty" => Err(QueueError::Empty),
@@ -57,10 +55,7 @@ fn is(linearizable: bool, lines: &str) {
 
 #[test]
 fn one_after_the_other() {
-    is(
-        true,
-        "+a push 1 5\n-a ok\n+b push 1 6\n-b ok\n+c pop 1\n-c item 5\n+d top 1\n-d item 6\n+e qsize 1\n-e size 1",
-    );
+    is(true, "+a push 1 5\n-a ok\n+b push 1 6\n-b ok\n+c pop 1\n-c item 5\n+d top 1\n-d item 6\n+e qsize 1\n-e size 1");
 }
 
 #[test]
@@ -70,10 +65,7 @@ fn items_leave_in_their_order() {
 
 #[test]
 fn overlapping_calls_take_any_order() {
-    is(
-        true,
-        "+a push 1 5\n+b push 1 6\n-a ok\n-b ok\n+c pop 1\n-c item 6\n+d pop 1\n-d item 5",
-    );
+    is(true, "+a push 1 5\n+b push 1 6\n-a ok\n-b ok\n+c pop 1\n-c item 6\n+d pop 1\n-d item 5");
     is(true, "+a push 1 5\n+b pop 1\n-b item 5\n-a ok");
     is(true, "+a push 1 5\n+b pop 1\n-b empty\n-a ok");
 }
@@ -88,10 +80,7 @@ fn an_item_comes_out_once() {
 fn a_stale_read() {
     is(false, "+a push 1 5\n-a ok\n+b qsize 1\n-b size 0");
     is(true, "+b qsize 1\n+a push 1 5\n-a ok\n-b size 0");
-    is(
-        false,
-        "+a push 1 5\n+b qsize 1\n-b size 1\n+c qsize 1\n-c size 0\n-a ok",
-    );
+    is(false, "+a push 1 5\n+b qsize 1\n-b size 1\n+c qsize 1\n-c size 0\n-a ok");
 }
 
 #[test]
@@ -104,20 +93,11 @@ fn a_call_without_an_answer_may_have_happened_at_any_time_or_never() {
 
 #[test]
 fn labels() {
-    is(
-        true,
-        "+a get_qid 7\n-a queue 1\n+b create_queue 7\n-b taken 1\n+c get_qid 8\n-c no-label",
-    );
+    is(true, "+a get_qid 7\n-a queue 1\n+b create_queue 7\n-b taken 1\n+c get_qid 8\n-c no-label");
     is(false, "+a get_qid 7\n-a no-label");
     is(false, "+a get_qid 7\n-a queue 2");
-    is(
-        true,
-        "+a create_queue 8\n+b get_qid 8\n-b no-label\n+c get_qid 8\n-c queue 2\n+d create_queue 8\n-d taken 2",
-    );
-    is(
-        false,
-        "+a create_queue 8\n+b get_qid 8\n-b queue 2\n+c get_qid 8\n-c no-label",
-    );
+    is(true, "+a create_queue 8\n+b get_qid 8\n-b no-label\n+c get_qid 8\n-c queue 2\n+d create_queue 8\n-d taken 2");
+    is(false, "+a create_queue 8\n+b get_qid 8\n-b queue 2\n+c get_qid 8\n-c no-label");
 }
 
 #[test]
@@ -144,30 +124,15 @@ fn the_window_ends_with_the_contradiction() {
 #[test]
 fn a_seen_item_is_before_the_next_one() {
     is(true, "+a push 1 5\n-a ok\n+b top 1\n-b item 5\n+c pop 1\n-c item 5");
-    is(
-        false,
-        "+a push 1 5\n+b push 1 6\n-a ok\n-b ok\n+c top 1\n-c item 5\n+d top 1\n-d item 6\n+e top 1\n-e item 5",
-    );
-    is(
-        false,
-        "+a push 1 5\n+b push 1 6\n-a ok\n-b ok\n+c top 1\n-c item 5\n+d top 1\n-d item 6",
-    );
-    is(
-        true,
-        "+a push 1 5\n+b push 1 6\n-a ok\n-b ok\n+p pop 1\n+c top 1\n-c item 5\n+d top 1\n-d item 6",
-    );
+    is(false, "+a push 1 5\n+b push 1 6\n-a ok\n-b ok\n+c top 1\n-c item 5\n+d top 1\n-d item 6\n+e top 1\n-e item 5");
+    is(false, "+a push 1 5\n+b push 1 6\n-a ok\n-b ok\n+c top 1\n-c item 5\n+d top 1\n-d item 6");
+    is(true, "+a push 1 5\n+b push 1 6\n-a ok\n-b ok\n+p pop 1\n+c top 1\n-c item 5\n+d top 1\n-d item 6");
 }
 
 #[test]
 fn a_queue_is_empty_only_when_no_item_must_be_there() {
-    is(
-        false,
-        "+a push 1 5\n-a ok\n+e pop 1\n+b push 1 6\n-b ok\n+c pop 1\n-c item 5\n-e empty\n+d pop 1\n-d item 6",
-    );
-    is(
-        true,
-        "+a push 1 5\n-a ok\n+e pop 1\n+c pop 1\n-c item 5\n+b push 1 6\n-b ok\n-e empty\n+d pop 1\n-d item 6",
-    );
+    is(false, "+a push 1 5\n-a ok\n+e pop 1\n+b push 1 6\n-b ok\n+c pop 1\n-c item 5\n-e empty\n+d pop 1\n-d item 6");
+    is(true, "+a push 1 5\n-a ok\n+e pop 1\n+c pop 1\n-c item 5\n+b push 1 6\n-b ok\n-e empty\n+d pop 1\n-d item 6");
 }
 
 /// A violation names the few calls that show it, not all that overlap with them.
@@ -208,28 +173,22 @@ mod exhaustive {
                     self.labels.insert(label.0, count + 1);
                     Ok(Answer::Qid(QueueId(count + 1)))
                 }
-                Operation::Write(Write::Push { qid, item }) => self
-                    .queue(qid)
-                    .map(|queue| queue.push_back(item))
-                    .map(|()| Answer::Pushed),
-                Operation::Write(Write::PushAll { qid, items }) => self
-                    .queue(qid)
-                    .map(|queue| queue.extend(items.as_slice()))
-                    .map(|()| Answer::Pushed),
+                Operation::Write(Write::Push { qid, item }) => {
+                    self.queue(qid).map(|queue| queue.push_back(item)).map(|()| Answer::Pushed)
+                }
+                Operation::Write(Write::PushAll { qid, items }) => {
+                    self.queue(qid).map(|queue| queue.extend(items.as_slice())).map(|()| Answer::Pushed)
+                }
                 Operation::Write(Write::Pop { qid }) => {
                     self.queue(qid)?.pop_front().map(Answer::Item).ok_or(QueueError::Empty)
                 }
                 Operation::Read(Read::GetQid { label }) => {
                     let found = self.labels.get(&label.0);
-                    found
-                        .map(|qid| Answer::Qid(QueueId(*qid)))
-                        .ok_or(QueueError::NoSuchLabel)
+                    found.map(|qid| Answer::Qid(QueueId(*qid))).ok_or(QueueError::NoSuchLabel)
                 }
-                Operation::Read(Read::Top { qid }) => self
-                    .queue(qid)?
-                    .front()
-                    .map(|item| Answer::Item(*item))
-                    .ok_or(QueueError::Empty),
+                Operation::Read(Read::Top { qid }) => {
+                    self.queue(qid)?.front().map(|item| Answer::Item(*item)).ok_or(QueueError::Empty)
+                }
                 Operation::Read(Read::Qsize { qid }) => self.queue(qid).map(|queue| Answer::Size(queue.len() as u64)),
             }
         }
@@ -254,19 +213,14 @@ mod exhaustive {
             let too_late = |other: usize| {
                 !used[other]
                     && other != position
-                    && calls[other]
-                        .returned
-                        .is_some_and(|returned| returned.order < calls[position].invoked)
+                    && calls[other].returned.is_some_and(|returned| returned.order < calls[position].invoked)
             };
             if used[position] || (0..calls.len()).any(too_late) {
                 continue;
             }
             let mut next = machine.clone();
             let answer = next.answer(calls[position].operation.clone());
-            if calls[position]
-                .returned
-                .is_some_and(|returned| returned.result != answer)
-            {
+            if calls[position].returned.is_some_and(|returned| returned.result != answer) {
                 continue;
             }
             used[position] = true;
@@ -333,11 +287,7 @@ fn drawn(random: &mut impl rand::Rng, with_sizes: bool, with_queues: bool, at_on
                 _ => format!("pop {}", 1 + draw(2)),
             };
             let operation: Operation = line.parse().unwrap();
-            open.push((
-                history.invoke(calls as u16, operation.clone(), Instant(0)),
-                operation,
-                None,
-            ));
+            open.push((history.invoke(calls as u16, operation.clone(), Instant(0)), operation, None));
             continue;
         }
         if open.is_empty() {
@@ -358,9 +308,9 @@ fn drawn(random: &mut impl rand::Rng, with_sizes: bool, with_queues: bool, at_on
             answer = match operation {
                 Operation::Write(Write::Push { .. } | Write::PushAll { .. }) => Ok(Answer::Pushed),
                 Operation::Write(Write::CreateQueue { .. }) if draw(2) == 0 => Ok(Answer::Qid(QueueId(1 + draw(3)))),
-                Operation::Write(Write::CreateQueue { .. }) => Err(QueueError::LabelTaken {
-                    qid: QueueId(1 + draw(3)),
-                }),
+                Operation::Write(Write::CreateQueue { .. }) => {
+                    Err(QueueError::LabelTaken { qid: QueueId(1 + draw(3)) })
+                }
                 Operation::Read(Read::GetQid { .. }) if draw(2) == 0 => Err(QueueError::NoSuchLabel),
                 Operation::Read(Read::GetQid { .. }) => Ok(Answer::Qid(QueueId(1 + draw(3)))),
                 Operation::Read(Read::Qsize { .. }) => Ok(Answer::Size(draw(4))),

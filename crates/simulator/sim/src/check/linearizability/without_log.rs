@@ -53,14 +53,7 @@ pub(in crate::check) struct Before {
 
 impl Default for Before {
     fn default() -> Before {
-        Before {
-            ops: Vec::new(),
-            queues: 0,
-            labels: BTreeMap::new(),
-            since: 0,
-            whole: true,
-            unknown: BTreeSet::new(),
-        }
+        Before { ops: Vec::new(), queues: 0, labels: BTreeMap::new(), since: 0, whole: true, unknown: BTreeSet::new() }
     }
 }
 

@@ -34,16 +34,10 @@ impl Checker {
             return Ok(()); // A node without data has received entries that the checker has released.
         }
         // The leader counts acknowledgements. Some of their senders may have lost their data since.
-        let suffices = |key: &_| {
-            self.voters_by(*key)
-                .is_majority(|id| self.has_acknowledged(id, index, link))
-        };
+        let suffices = |key: &_| self.voters_by(*key).is_majority(|id| self.has_acknowledged(id, index, link));
         // It counts by its last configuration, which can follow this entry. None follows an uncommitted configuration.
         let is_own_change = entry.configuration().is_some() && entry.term == term;
-        let following = self.slots[position(id)]
-            .log
-            .since(index)
-            .take(if is_own_change { 1 } else { usize::MAX });
+        let following = self.slots[position(id)].log.since(index).take(if is_own_change { 1 } else { usize::MAX });
         let Some(by) = following.map(|(_, link)| link.configuration).find(suffices) else {
             let (copies, voters) = self.copies_among(link.configuration, index, link);
             let detail = format!(
@@ -70,12 +64,7 @@ impl Checker {
         if let Payload::Command(command) = &entry.payload {
             self.commands.push((LogIndex(index as u64 + 1), command.clone()));
         }
-        self.committed.push(Committed {
-            link,
-            known_in: term,
-            by,
-            at: self.now,
-        });
+        self.committed.push(Committed { link, known_in: term, by, at: self.now });
         Ok(())
     }
 

@@ -151,11 +151,7 @@ impl Checker {
         slot.appended.clear();
         slot.unflushed = None;
         slot.unwritten_from = slot.log.end();
-        slot.disk = ExpectedDisk {
-            hard_state: slot.to_store,
-            base: slot.base,
-            log: slot.log.clone(),
-        };
+        slot.disk = ExpectedDisk { hard_state: slot.to_store, base: slot.base, log: slot.log.clone() };
     }
 
     /// Records that a member lost its data.
@@ -180,8 +176,7 @@ impl Checker {
     /// Reports whether a disk has an entry and everything before it. The disk of a lost member counts with its last
     /// contents.
     pub(super) fn has_copy(&self, id: NodeId, index: usize, link: Link) -> bool {
-        self.slot(id)
-            .is_some_and(|slot| slot.disk.log.get(index) == Some(&link))
+        self.slot(id).is_some_and(|slot| slot.disk.log.get(index) == Some(&link))
     }
 
     /// Reports whether the disk of a node has its present log up to an entry.
@@ -201,9 +196,7 @@ impl Checker {
 
     /// Returns the number of copies of an entry in a group of voters that has too few, and the size of this group.
     pub(super) fn copies_among(&self, key: ConfigurationKey, index: usize, link: Link) -> (usize, usize) {
-        self.voters_by(key)
-            .shortfall(|id| self.has_copy(id, index, link))
-            .unwrap_or_default()
+        self.voters_by(key).shortfall(|id| self.has_copy(id, index, link)).unwrap_or_default()
     }
 }
 

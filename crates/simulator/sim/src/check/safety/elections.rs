@@ -11,10 +11,7 @@ use crate::check::{Guarantee, Violation};
 /// Reports whether [`Checker::message_sent`] may have to check a message. The frequent messages of a leader promise
 /// nothing.
 pub(super) fn may_promise(summary: &MessageSummary) -> bool {
-    !matches!(
-        summary,
-        MessageSummary::Heartbeat { .. } | MessageSummary::Append { .. }
-    )
+    !matches!(summary, MessageSummary::Heartbeat { .. } | MessageSummary::Append { .. })
 }
 
 impl Checker {
@@ -30,10 +27,7 @@ impl Checker {
         let disk = &self.slots[position(from)].disk;
         match *summary {
             MessageSummary::Vote { term, granted: true } => {
-                let kept = HardState {
-                    term,
-                    voted_for: Some(to),
-                };
+                let kept = HardState { term, voted_for: Some(to) };
                 if (disk.hard_state.term, disk.hard_state.voted_for) == (term, Some(NodeId::NOBODY)) {
                     // This mark keeps the node from giving another vote in the term after a restart.
                     self.unstored_votes.insert((from, term));
@@ -133,20 +127,13 @@ impl Checker {
             });
         }
         if leader != id {
-            if let Some((voter, _)) = self
-                .voted_twice
-                .iter()
-                .find(|(voter, of)| *of == term && !self.rejoined.contains(voter))
+            if let Some((voter, _)) =
+                self.voted_twice.iter().find(|(voter, of)| *of == term && !self.rejoined.contains(voter))
             {
-                self.storage_loss.set_excuse(self.now, || {
-                    format!("{voter} voted twice in {term}, because it lost its first vote")
-                });
+                self.storage_loss
+                    .set_excuse(self.now, || format!("{voter} voted twice in {term}, because it lost its first vote"));
             }
-            return self.violated(
-                Guarantee::ElectionSafety,
-                Some(id),
-                format!("{leader} and {id} both lead {term}"),
-            );
+            return self.violated(Guarantee::ElectionSafety, Some(id), format!("{leader} and {id} both lead {term}"));
         }
         let earlier = self.committed.rposition(|committed| committed.known_in < term);
         let (log, committed) = (&self.slots[position(id)].log, &self.committed);
@@ -157,10 +144,8 @@ impl Checker {
                 if let Some((index, link)) = first.map(|(index, known)| (index, known.link)) {
                     self.excuse_missing_entry(id, index, link);
                 }
-                let detail = format!(
-                    "{id} leads {term} without the committed entry {}, or without one before it",
-                    last + 1
-                );
+                let detail =
+                    format!("{id} leads {term} without the committed entry {}, or without one before it", last + 1);
                 self.violated(Guarantee::LeaderCompleteness, Some(id), detail)
             }
             _ => self.check_earlier_commit(id, term),

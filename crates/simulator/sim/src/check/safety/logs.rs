@@ -99,10 +99,7 @@ impl Checker {
         } else if changed_from == usize::MAX {
             return Ok(());
         } else {
-            changed_from
-                .max(base)
-                .min(slot.log.end())
-                .min(view.last_index().0 as usize)
+            changed_from.max(base).min(slot.log.end()).min(view.last_index().0 as usize)
         };
         self.replace_from(keep, before, view)
     }
@@ -119,11 +116,7 @@ impl Checker {
             return self.violated(
                 Guarantee::LeaderAppendOnly,
                 Some(id),
-                format!(
-                    "{id} changed entry {} of its own log while it led {}",
-                    keep + 1,
-                    view.term
-                ),
+                format!("{id} changed entry {} of its own log while it led {}", keep + 1, view.term),
             );
         }
         // The checker has released the entries before `known_from`; the snapshot replaces them.
@@ -145,11 +138,7 @@ impl Checker {
             let included = self.committed.since(keep).map(|(_, committed)| committed.link);
             added.extend(included.take(base - keep));
         }
-        let behind = if keep > base {
-            last_kept.unwrap_or(before)
-        } else {
-            before
-        };
+        let behind = if keep > base { last_kept.unwrap_or(before) } else { before };
         let changed = &view.log[keep.max(base) - base..];
         added.extend(chained(behind, changed));
         self.learn(changed.iter().filter_map(Entry::configuration));
@@ -184,10 +173,8 @@ impl Checker {
             Some(committed) if committed.link.term == snapshot.last_included_term => Ok(committed.link),
             _ => {
                 let term = snapshot.last_included_term;
-                let detail = format!(
-                    "{} has a snapshot up to entry {last} of {term}, but no such entry is committed",
-                    view.id
-                );
+                let detail =
+                    format!("{} has a snapshot up to entry {last} of {term}, but no such entry is committed", view.id);
                 self.violated(Guarantee::StateMachineSafety, Some(view.id), detail)?;
                 unreachable!("that was a violation")
             }
@@ -245,11 +232,7 @@ fn payload_hash(payload: &Payload<Command>) -> u64 {
         Payload::Command(Command::OpenKeyedSession { nonce, key, elapsed_ms }) => {
             hash::of_words(&[6, *nonce, *key, u64::from(*elapsed_ms)])
         }
-        Payload::Command(Command::Write {
-            session,
-            sequence,
-            write,
-        }) => {
+        Payload::Command(Command::Write { session, sequence, write }) => {
             let [kind, first, second] = fingerprint(write);
             hash::of_words(&[kind, session.index, session.nonce, sequence.0, first, second])
         }

@@ -49,8 +49,7 @@ impl Checker {
 
     /// Returns the groups of voters of which decisions need a majority now, or may need one without a further request.
     pub(crate) fn open_groups(&self) -> impl Iterator<Item = &Vec<NodeId>> {
-        self.open_configurations()
-            .flat_map(|voters| [&voters.groups[0], &voters.planned])
+        self.open_configurations().flat_map(|voters| [&voters.groups[0], &voters.planned])
     }
 
     /// Returns the groups of voters of which a leader may need a majority now.
@@ -61,16 +60,12 @@ impl Checker {
     /// Returns the last committed configuration, and those of later entries in any log.
     fn open_configurations(&self) -> impl Iterator<Item = &Voters> {
         let open = self.slots.iter().flat_map(|slot| slot.log.since(self.committed.end()));
-        open.map(|(_, link)| self.voters_by(link.configuration))
-            .chain([self.committed_voters()])
+        open.map(|(_, link)| self.voters_by(link.configuration)).chain([self.committed_voters()])
     }
 
     /// Returns all groups of voters that the cluster has had or planned.
     pub(crate) fn all_groups(&self) -> impl Iterator<Item = &Vec<NodeId>> {
-        self.configurations
-            .values()
-            .chain([&self.founders])
-            .map(|voters| &voters.planned)
+        self.configurations.values().chain([&self.founders]).map(|voters| &voters.planned)
     }
 
     pub(crate) fn voters_by(&self, key: ConfigurationKey) -> &Voters {
@@ -79,9 +74,7 @@ impl Checker {
 
     pub(super) fn learn<'a>(&mut self, configurations: impl Iterator<Item = &'a Configuration>) {
         for configuration in configurations {
-            self.configurations
-                .entry(key_of(configuration))
-                .or_insert_with(|| Voters::of(configuration));
+            self.configurations.entry(key_of(configuration)).or_insert_with(|| Voters::of(configuration));
         }
     }
 
@@ -113,22 +106,11 @@ impl Checker {
 
 /// Returns the term and vote that a node must store.
 pub(super) fn to_store(view: &View<'_, Replica>) -> HardState {
-    let voted_for = if view.is_rejoining {
-        Some(NodeId::NOBODY)
-    } else {
-        view.voted_for
-    };
-    comparable(HardState {
-        term: view.term,
-        voted_for,
-    })
+    let voted_for = if view.is_rejoining { Some(NodeId::NOBODY) } else { view.voted_for };
+    comparable(HardState { term: view.term, voted_for })
 }
 
 /// Drops the vote of term 0. A node that rejoins stores it during its boot, before the checker sees the node.
 pub(super) fn comparable(hard_state: HardState) -> HardState {
-    if hard_state.term == Term(0) {
-        HardState::default()
-    } else {
-        hard_state
-    }
+    if hard_state.term == Term(0) { HardState::default() } else { hard_state }
 }

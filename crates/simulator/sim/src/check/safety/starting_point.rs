@@ -33,19 +33,11 @@ impl Checker {
         // Another node may still have the entries that its snapshot replaces.
         let link = |index: usize| {
             let others = nodes.iter().map(|node| node.view().id);
-            std::iter::once(view.id)
-                .chain(others)
-                .find_map(|id| shown_by(id, index))
+            std::iter::once(view.id).chain(others).find_map(|id| shown_by(id, index))
         };
         let newly = (self.committed.end()..view.last_applied.0 as usize).map_while(link);
-        let committed: Vec<Committed> = newly
-            .map(|link| Committed {
-                link: *link,
-                known_in: view.term,
-                by: link.configuration,
-                at,
-            })
-            .collect();
+        let committed: Vec<Committed> =
+            newly.map(|link| Committed { link: *link, known_in: view.term, by: link.configuration, at }).collect();
         self.committed.extend(committed);
         Ok(())
     }
@@ -64,8 +56,7 @@ impl Checker {
     /// Reports whether this node can be a known one that continued unobserved: its term did not decrease.
     pub fn may_have_gone_on(&self, node: &Node) -> bool {
         let view = node.view();
-        self.slot(view.id)
-            .is_none_or(|slot| view.term >= slot.disk.hard_state.term)
+        self.slot(view.id).is_none_or(|slot| view.term >= slot.disk.hard_state.term)
     }
 
     fn find(&mut self, node: &Node) -> Result<(), &'static str> {
@@ -88,21 +79,12 @@ impl Checker {
                         let included = snapshot.contents().and_then(|(included, _)| Some(included?.1));
                         self.learn(included.iter());
                         let configuration = included.as_ref().map_or(FOUNDERS, key_of);
-                        let link = Link {
-                            term,
-                            chain,
-                            configuration,
-                        };
+                        let link = Link { term, chain, configuration };
                         self.entries.earliest = Window::starting_at(base - 1);
                         self.entries.earliest.push(Some(link));
                         self.digests = Window::starting_at(base);
                         self.committed = Window::starting_at(base - 1);
-                        self.committed.push(Committed {
-                            link,
-                            known_in: term,
-                            by: configuration,
-                            at: self.now,
-                        });
+                        self.committed.push(Committed { link, known_in: term, by: configuration, at: self.now });
                         link
                     }
                     None => return Err(UNCONNECTED),
@@ -120,10 +102,7 @@ impl Checker {
             }
         }
         let hard_state = to_store(&view);
-        let may_have_admitted = view
-            .progress
-            .iter()
-            .filter(|_| node.options().features.rejoin_as_learner);
+        let may_have_admitted = view.progress.iter().filter(|_| node.options().features.rejoin_as_learner);
         if let Some(choice) = view.voted_for {
             self.votes.insert((view.term, view.id), choice);
         }
@@ -134,22 +113,14 @@ impl Checker {
             term: view.term,
             vote: view.voted_for,
             leads: view.role == Role::Leader,
-            matched: view
-                .progress
-                .iter()
-                .map(|progress| (progress.id, progress.match_index))
-                .collect(),
+            matched: view.progress.iter().map(|progress| (progress.id, progress.match_index)).collect(),
             admitted: may_have_admitted.map(|progress| progress.id).collect(),
             to_store: hard_state,
             commit_index: view.commit_index.min(view.last_applied),
             last_applied: view.last_applied,
             base,
             unwritten_from: log.end(),
-            disk: ExpectedDisk {
-                hard_state,
-                base,
-                log: log.clone(),
-            },
+            disk: ExpectedDisk { hard_state, base, log: log.clone() },
             log,
             unflushed: node.awaited().map(|write| Unflushed {
                 write,

@@ -24,9 +24,7 @@ pub(super) fn check_term(step: &Step<'_>) -> Result<(), BrokenRule> {
     let is_wrong = term > step.before.term
         && matches!(step.after.role, Role::Candidate | Role::Leader)
         && !step.events().any(|event| *event == Event::BecameCandidate { term });
-    forbid(is_wrong, &[Rule::NewerTermStepsDown], || {
-        format!("{id} learns of {term}, but does not become a follower")
-    })
+    forbid(is_wrong, &[Rule::NewerTermStepsDown], || format!("{id} learns of {term}, but does not become a follower"))
 }
 
 /// Checks that a candidate has stored its own vote before it asks for others (figure 2).
@@ -57,16 +55,8 @@ pub(super) fn check_vote(step: &Step<'_>, request: &Message) -> Result<(), Broke
 
 /// Checks the log of a request that a node has granted.
 pub(super) fn check_support(voter: &View<'_, Replica>, request: &Message) -> Result<(), BrokenRule> {
-    let (MessageSummary::RequestVote {
-        last_log_index,
-        last_log_term,
-        ..
-    }
-    | MessageSummary::PreVote {
-        last_log_index,
-        last_log_term,
-        ..
-    }) = request.summary
+    let (MessageSummary::RequestVote { last_log_index, last_log_term, .. }
+    | MessageSummary::PreVote { last_log_index, last_log_term, .. }) = request.summary
     else {
         return Ok(());
     };
@@ -75,9 +65,7 @@ pub(super) fn check_support(voter: &View<'_, Replica>, request: &Message) -> Res
     // A node that has become leader since has a longer log than at its vote.
     let is_wrong = is_older && voter.role != Role::Leader;
     let rules = &[Rule::CompareLogsBeforeVoting, Rule::CompareTermBeforeLength];
-    forbid(is_wrong, rules, || {
-        format!("{id} supports {candidate}, whose log is older than its own")
-    })
+    forbid(is_wrong, rules, || format!("{id} supports {candidate}, whose log is older than its own"))
 }
 
 /// Counts the pre-votes of a node, and checks that an election follows only those of a majority (dissertation 9.6).
@@ -86,9 +74,7 @@ pub(super) fn check_pre_votes(step: &Step<'_>, pre_votes: &mut Vec<NodeId>, posi
     let id = step.after.id;
     match step.events[position].1 {
         NodeEvent::Raft(Event::BecamePreCandidate { .. }) => *pre_votes = vec![id],
-        NodeEvent::Raft(Event::Leadership(LeadershipEvent::PreVoteCounted {
-            voter, granted: true, ..
-        })) => {
+        NodeEvent::Raft(Event::Leadership(LeadershipEvent::PreVoteCounted { voter, granted: true, .. })) => {
             pre_votes.push(voter);
             let next = step.events.get(position + 1);
             let stands = matches!(next, Some((_, NodeEvent::Raft(Event::BecameCandidate { .. }))));

@@ -12,11 +12,8 @@ use crate::check::{Checker, ConfigurationKey, Guarantee, Voters};
 type Failure = (Guarantee, BrokenRule);
 
 /// The rules without which a node uses another configuration than that of its log.
-const FOLLOW_THE_LOG: &[Rule] = &[
-    Rule::ConfigurationAtAppend,
-    Rule::ConfigurationFollowsTruncation,
-    Rule::ConfigurationInSnapshot,
-];
+const FOLLOW_THE_LOG: &[Rule] =
+    &[Rule::ConfigurationAtAppend, Rule::ConfigurationFollowsTruncation, Rule::ConfigurationInSnapshot];
 
 /// Watches the nodes of one run.
 #[derive(Clone, Debug, Default)]
@@ -87,12 +84,7 @@ impl ExtensionChecker {
             ));
         }
         let is_voter = voters.has(id);
-        *known = Some(Compared {
-            key,
-            voters: voters.clone(),
-            is_voter,
-            index,
-        });
+        *known = Some(Compared { key, voters: voters.clone(), is_voter, index });
         Ok(is_voter)
     }
 
@@ -107,20 +99,13 @@ impl ExtensionChecker {
             return Ok(()); // The node has started no term, and the other rules are those of a leader.
         }
         let mut was_elected = false;
-        let is_elected = || {
-            events
-                .iter()
-                .any(|(_, event)| matches!(event, NodeEvent::Raft(Event::BecameLeader { .. })))
-        };
+        let is_elected =
+            || events.iter().any(|(_, event)| matches!(event, NodeEvent::Raft(Event::BecameLeader { .. })));
         for (_, event) in events {
             match *event {
                 NodeEvent::Raft(
                     Event::BecameCandidate { term }
-                    | Event::BecameFollower {
-                        term,
-                        reason: FollowReason::SkippedTerm,
-                        ..
-                    },
+                    | Event::BecameFollower { term, reason: FollowReason::SkippedTerm, .. },
                 ) => {
                     self.started = self.started.max(term);
                 }
@@ -128,11 +113,9 @@ impl ExtensionChecker {
                 NodeEvent::Raft(Event::Appended { first, last, .. }) if leads => {
                     (first.0..=last.0).try_for_each(|index| check_appended(view, LogIndex(index)))?;
                 }
-                NodeEvent::Sent {
-                    to,
-                    summary: MessageSummary::PreVoteAnswer { granted: true, .. },
-                    ..
-                } if leads && !is_elected() => {
+                NodeEvent::Sent { to, summary: MessageSummary::PreVoteAnswer { granted: true, .. }, .. }
+                    if leads && !is_elected() =>
+                {
                     return Err(failure(
                         Guarantee::LeaderStays,
                         &[Rule::NoVoteWhileLed],
@@ -165,10 +148,7 @@ impl ExtensionChecker {
 
 /// Checks that a leader appends a configuration only when the previous one is certain to stay.
 fn check_appended(view: &View<'_, Replica>, index: LogIndex) -> Result<(), Failure> {
-    if view
-        .entry(index)
-        .is_none_or(|entry| entry.configuration().is_none() || entry.term != view.term)
-    {
+    if view.entry(index).is_none_or(|entry| entry.configuration().is_none() || entry.term != view.term) {
         return Ok(());
     }
     let id = view.id;

@@ -22,11 +22,7 @@ pub(super) struct Message {
 
 impl Message {
     pub(super) fn of(summary: MessageSummary, sender: &View<'_, Replica>) -> Message {
-        let mut message = Message {
-            from: sender.id,
-            summary,
-            previous_term: None,
-        };
+        let mut message = Message { from: sender.id, summary, previous_term: None };
         if sender.role == Role::Leader && sender.term == summary.term() {
             message.previous_term = message.previous().and_then(|index| term_at(sender, index));
         }
@@ -45,14 +41,9 @@ impl Message {
     /// Returns the index up to which a leader's message tells what its log is.
     pub(super) fn last(&self) -> Option<LogIndex> {
         match self.summary {
-            MessageSummary::Heartbeat {
-                prev_log_index: last, ..
-            }
+            MessageSummary::Heartbeat { prev_log_index: last, .. }
             | MessageSummary::Append { last, .. }
-            | MessageSummary::Snapshot {
-                last_included_index: last,
-                ..
-            } => Some(last),
+            | MessageSummary::Snapshot { last_included_index: last, .. } => Some(last),
             _ => None,
         }
     }
@@ -110,10 +101,7 @@ pub(super) struct Offers {
 
 impl Offers {
     pub(super) fn unknown_up_to(term: Term) -> Offers {
-        Offers {
-            latest: (Term(0), LogIndex::ZERO),
-            unknown_up_to: term,
-        }
+        Offers { latest: (Term(0), LogIndex::ZERO), unknown_up_to: term }
     }
 
     /// Notes a received message, after which the node is in `term`.

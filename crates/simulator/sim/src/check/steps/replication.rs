@@ -26,11 +26,11 @@ pub(super) fn check_event(step: &Step<'_>, event: &Event) -> Result<(), BrokenRu
         Event::PersistStale { .. } => forbid(!step.checker.has_flushed(id, durable), &[Rule::IgnoreLateFsync], || {
             format!("{id} takes entry {durable} for flushed, but its disk has an older one there")
         }),
-        Event::Membership(MembershipEvent::ConfigurationAdopted { configuration, .. }) => forbid(
-            Voters::of(configuration).planned.is_empty(),
-            &[Rule::KeepLastVoter],
-            || format!("{id} begins a change that leaves no voter"),
-        ),
+        Event::Membership(MembershipEvent::ConfigurationAdopted { configuration, .. }) => {
+            forbid(Voters::of(configuration).planned.is_empty(), &[Rule::KeepLastVoter], || {
+                format!("{id} begins a change that leaves no voter")
+            })
+        }
         _ => Ok(()),
     }
 }

@@ -20,10 +20,7 @@ impl World<'_> {
     /// Starts the nodes that a request adds, unless they have run before.
     pub(in crate::world) fn start_nodes_of(&mut self, request: &AdminRequest) -> Result<(), Violation> {
         // If the members are fixed, the leader refuses the request, and no node is needed.
-        let can_grow = self
-            .slots
-            .iter()
-            .any(|slot| slot.config.options.features.change_members);
+        let can_grow = self.slots.iter().any(|slot| slot.config.options.features.change_members);
         if let (AdminRequest::ChangeMembers(change), true) = (request, can_grow) {
             for &(id, _) in change.goals.iter().filter(|(_, goal)| *goal != Standing::Outside) {
                 self.add_nodes_up_to(id)?;
@@ -68,19 +65,10 @@ impl World<'_> {
         for (position, id) in ids.iter().enumerate() {
             for &peer in ids.iter().filter(|peer| *peer != id) {
                 let slot = &mut self.slots[position];
-                let listed = slot
-                    .config
-                    .links
-                    .iter()
-                    .find(|(to, _)| *to == peer)
-                    .map(|(_, link)| *link);
+                let listed = slot.config.links.iter().find(|(to, _)| *to == peer).map(|(_, link)| *link);
                 let Some(settings) = listed.or(usual) else { continue };
                 slot.config.links.extend(listed.is_none().then_some((peer, settings)));
-                if slot
-                    .node
-                    .as_ref()
-                    .is_some_and(|node| node.links().all(|link| link != (peer, settings)))
-                {
+                if slot.node.as_ref().is_some_and(|node| node.links().all(|link| link != (peer, settings))) {
                     self.input(position, NodeInput::SetLink { peer, settings })?;
                 }
             }

@@ -24,9 +24,7 @@ impl World<'_> {
             return Ok(());
         };
         // The checker itself would not decide again before it has many more calls.
-        self.history_checker
-            .clone()
-            .judge(self.now, raft_core::Instant::NEVER)?;
+        self.history_checker.clone().judge(self.now, raft_core::Instant::NEVER)?;
         held.conflict.clone().map_or(Ok(()), Err)
     }
 

@@ -27,11 +27,7 @@ fn scenario(boots: bool) -> Scenario {
     scenario.faults = vec![Fault {
         at: MARK,
         lasts: Duration(BACK.0 - MARK.0),
-        what: FaultSpec::GoBack {
-            boots,
-            stays_behind: None,
-            clients_go_on: 0,
-        },
+        what: FaultSpec::GoBack { boots, stays_behind: None, clients_go_on: 0 },
     }];
     scenario
 }
@@ -68,13 +64,7 @@ fn calls_before_and_after_a_rollback_are_judged_together() {
         let all = answered(calls);
         assert!(all > 450, "{all}");
         world.history_checker.judge(world.now(), Instant::NEVER).unwrap();
-        assert_eq!(
-            (
-                world.history_checker.judged().calls,
-                &world.history_checker.judged().unjudged
-            ),
-            (all, &None)
-        );
+        assert_eq!((world.history_checker.judged().calls, &world.history_checker.judged().unjudged), (all, &None));
     }
 }
 

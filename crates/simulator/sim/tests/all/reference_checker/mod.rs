@@ -43,9 +43,7 @@ pub(crate) struct Calls {
 impl Calls {
     pub(crate) fn add_event(&mut self, event: &RunEvent) {
         match event.what {
-            RunEventKind::Invoked {
-                call, ref operation, ..
-            } => self.invoke(call, operation.clone()),
+            RunEventKind::Invoked { call, ref operation, .. } => self.invoke(call, operation.clone()),
             RunEventKind::Returned { call, result, .. } => self.answer(call, result),
             _ => {}
         }
@@ -55,14 +53,7 @@ impl Calls {
         self.order += 1;
         let from = self.order;
         let answer = None;
-        self.all.insert(
-            call,
-            Call {
-                operation,
-                from,
-                answer,
-            },
-        );
+        self.all.insert(call, Call { operation, from, answer });
     }
 
     pub(crate) fn answer(&mut self, call: CallNumber, result: Result<Answer, QueueError>) {
@@ -123,14 +114,8 @@ pub(crate) fn judge(calls: &Calls) -> PlainVerdict {
             Some((_, Err(QueueError::NoSuchQueue))) => continue,
             Some((_, other)) => return PlainVerdict::Open(format!("push → {other:?}")),
         };
-        let new = Item {
-            item,
-            push: (asked.from, by),
-            seen_by: NEVER,
-            there_until: NEVER,
-            looked_at: 0,
-            gone_by: NEVER,
-        };
+        let new =
+            Item { item, push: (asked.from, by), seen_by: NEVER, there_until: NEVER, looked_at: 0, gone_by: NEVER };
         let queue = queues.entry(qid).or_default();
         if queue.items.insert(item, new).is_some() {
             return PlainVerdict::Open(format!("{item} was pushed twice"));
@@ -263,10 +248,7 @@ impl Queue {
             .filter(|item| item.push.1 < item.there_until)
             .flat_map(|item| [(item.push.1, 1), (item.there_until, -1)])
             .collect();
-        let can = self
-            .items
-            .values()
-            .flat_map(|item| [(item.push.0, 1), (item.gone_by, -1)]);
+        let can = self.items.values().flat_map(|item| [(item.push.0, 1), (item.gone_by, -1)]);
         let (must, can) = (moments(must), moments(can.collect()));
         let mut verdict = PlainVerdict::Right;
         for (from, to) in &self.empty {
@@ -313,9 +295,7 @@ fn in_turn(items: &mut [Item], mut lost_pops: Vec<u64>) -> Result<(), String> {
         }
         let was_before_all = |position: &usize| {
             let mut others = seen.iter().filter(|(_, other)| other != position);
-            others
-                .next()
-                .is_none_or(|(seen_by, _)| items[*position].there_until <= *seen_by)
+            others.next().is_none_or(|(seen_by, _)| items[*position].there_until <= *seen_by)
         };
         if let Some(found) = first.iter().position(was_before_all) {
             let position = first.swap_remove(found);
@@ -328,9 +308,7 @@ fn in_turn(items: &mut [Item], mut lost_pops: Vec<u64>) -> Result<(), String> {
             (Some(position), Some(pop)) => items[*position].there_until = pop.max(items[*position].looked_at),
             _ => {
                 let named: Vec<i64> = first.iter().take(8).map(|position| items[*position].item).collect();
-                return Err(format!(
-                    "none of {named:?} can have been the first of those that are left"
-                ));
+                return Err(format!("none of {named:?} can have been the first of those that are left"));
             }
         }
     }

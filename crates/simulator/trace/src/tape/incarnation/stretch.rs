@@ -39,9 +39,7 @@ impl<'a> Stretch<'a> {
 
     /// Loads the state. Returns `None` if it cannot be decoded.
     pub fn replay(&self) -> Option<StretchReplay<'a>> {
-        let Incarnation {
-            states, segments, done, ..
-        } = self.incarnation;
+        let Incarnation { states, segments, done, .. } = self.incarnation;
         let state = &states[self.state];
         Some(StretchReplay {
             incarnation: self.incarnation,

@@ -79,10 +79,7 @@ fn every_card_stands_under_exactly_one_of_twelve_lessons_or_among_the_questions(
     assert_eq!(outline.others, owned(&[]), "add these to www/texts/en/path.txt");
     let of_cards = site.path.lines.iter().take_while(|line| line.name != TOOLS);
     assert_eq!(of_cards.count(), site.cards.len() + 1, "a line too many");
-    let questions = site
-        .cards
-        .iter()
-        .filter(|(_, about)| about.kind == LessonKind::Question);
+    let questions = site.cards.iter().filter(|(_, about)| about.kind == LessonKind::Question);
     assert!(outline.questions.iter().eq(questions.map(|(name, _)| name)));
     assert_eq!(outline.after(&outline.questions[0]).as_ref(), outline.questions.get(1));
 
@@ -98,12 +95,7 @@ fn every_card_stands_under_exactly_one_of_twelve_lessons_or_among_the_questions(
 #[test]
 fn every_card_has_topics_and_each_key_is_in_the_glossary() {
     let site = Site::new("en");
-    for line in site
-        .path
-        .lines
-        .iter()
-        .filter(|line| ![QUESTIONS, TOOLS].contains(&&*line.name))
-    {
+    for line in site.path.lines.iter().filter(|line| ![QUESTIONS, TOOLS].contains(&&*line.name)) {
         assert!(!line.topics.is_empty(), "{}", line.name);
         for topic in &line.topics {
             let is_known = topic.starts_with(char::is_uppercase) || site.glossary.word(topic).is_some();
@@ -115,10 +107,7 @@ fn every_card_has_topics_and_each_key_is_in_the_glossary() {
 #[test]
 fn a_card_that_the_path_does_not_name_is_shown_and_found() {
     let mut site = Site::new("en");
-    let about = About {
-        title: "Homework 3".to_owned(),
-        ..About::default()
-    };
+    let about = About { title: "Homework 3".to_owned(), ..About::default() };
     site.cards.insert(0, ("homework".to_owned(), about));
     let outline = site.path.outline(site.names());
     assert_eq!(outline.others, ["homework"]);
@@ -131,10 +120,7 @@ fn a_card_that_the_path_does_not_name_is_shown_and_found() {
 fn slips_in_the_file_neither_lose_nor_repeat_a_card() {
     let file = "\u{feff}# one: x\r\n  early\r\none\r\n\ta: x,\r\n  typo\r\n\r\n  a\r\ngone: x\r\n  b\r\n:\r\none";
     let outline = LearningPath::parse(file).outline(owned(&["one", "a", "b", "early"]));
-    let station = Station {
-        lesson: "one".to_owned(),
-        cards: owned(&["a"]),
-    };
+    let station = Station { lesson: "one".to_owned(), cards: owned(&["a"]) };
     assert_eq!(outline.stations, [station]);
     assert_eq!(outline.others, ["b", "early"]);
 }
@@ -155,20 +141,12 @@ fn a_lesson_leads_to_the_next_lesson_and_a_card_to_its_neighbour() {
 fn the_names_of_the_paper_and_the_glossary_find_their_cards_in_both_languages() {
     let (english, german) = (Site::new("en"), Site::new("de"));
     for (query, in_german, wanted) in [
-        (
-            "partition",
-            "Netzwerkpartition",
-            ["the-majority-decides", "stale-leader"],
-        ),
+        ("partition", "Netzwerkpartition", ["the-majority-decides", "stale-leader"]),
         ("heartbeat", "Heartbeats", ["choosing-a-leader", "one-way-cut"]),
         ("split brain", "Split-Brain", ["the-majority-decides", "forgotten-vote"]),
         ("votedFor", "voted_for", ["terms-and-votes", "forgotten-vote"]),
         ("nextIndex", "Next-Index", ["logs-are-repaired", "figure-7"]),
-        (
-            "matchIndex",
-            "Match-Index",
-            ["logs-are-repaired", "push-to-three-disks"],
-        ),
+        ("matchIndex", "Match-Index", ["logs-are-repaired", "push-to-three-disks"]),
         ("duplicate", "Duplikat", ["lost-answer", "push-once-get-two"]),
         ("higher term", "höherer Term", ["terms-and-votes", "node-that-disturbs"]),
         ("read-only", "Lesezugriff", ["retries-and-reads", "read-that-waits"]),
@@ -187,11 +165,7 @@ fn everyday_phrases_find_their_lesson_in_both_languages() {
         ("even", "gerade", "the-majority-decides"),
         ("Why an odd number of nodes?", "ungerade Zahl", "five-copies"),
         ("timeout too short", "Timeout zu kurz", "timers-and-slow-disks"),
-        (
-            "What happens when timeouts are too long?",
-            "zu lang",
-            "timers-and-slow-disks",
-        ),
+        ("What happens when timeouts are too long?", "zu lang", "timers-and-slow-disks"),
         ("out of order", "falsche Reihenfolge", "logs-are-repaired"),
         ("nobody wins", "Gleichstand", "choosing-a-leader"),
         ("the leader dies", "Leader fällt aus", "when-the-leader-fails"),
@@ -226,10 +200,7 @@ fn each_name_of_figure_2_finds_its_lesson_in_both_languages() {
     for (names, lesson) in [
         ("currentTerm votedFor commitIndex lastApplied", "what-must-be-on-disk"),
         ("log[] nextIndex[] matchIndex[] entries[]", "logs-are-repaired"),
-        (
-            "AppendEntries leaderId prevLogIndex prevLogTerm success",
-            "logs-are-repaired",
-        ),
+        ("AppendEntries leaderId prevLogIndex prevLogTerm success", "logs-are-repaired"),
         ("leaderCommit", "what-must-be-on-disk"),
         ("RequestVote candidateId voteGranted", "terms-and-votes"),
         ("lastLogIndex lastLogTerm", "who-may-lead"),
@@ -266,11 +237,9 @@ fn the_rule_for_entries_of_earlier_terms_finds_its_eight_cards() {
 #[test]
 fn the_name_of_a_kind_finds_its_cards() {
     let (english, german) = (Site::new("en"), Site::new("de"));
-    for (query, in_german, count) in [
-        ("challenge", "Herausforderung", 9),
-        ("dare", "Mutprobe", 5),
-        ("real bug", "echter Fehler", 5),
-    ] {
+    for (query, in_german, count) in
+        [("challenge", "Herausforderung", 9), ("dare", "Mutprobe", 5), ("real bug", "echter Fehler", 5)]
+    {
         assert_eq!(english.search(query).len(), count, "{query}");
         assert_eq!(german.search(in_german), english.search(query));
     }

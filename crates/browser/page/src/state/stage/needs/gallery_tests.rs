@@ -82,10 +82,7 @@ fn no_step_names_a_control_or_mark_that_the_stage_lacks() {
             let texts = step_texts(language, &name);
             assert_eq!(texts.len(), played.steps.len(), "{name}");
             for (step, text) in played.steps.into_iter().zip(texts) {
-                let view = LessonView {
-                    lights: step.lights,
-                    ..LessonView::default()
-                };
+                let view = LessonView { lights: step.lights, ..LessonView::default() };
                 let mut lacking = absent.to_vec();
                 lacking.extend((!parts(&view).contains(&"load")).then_some(load));
                 lacking.retain(|word| text.contains(word));
@@ -103,16 +100,10 @@ fn a_challenge_shows_the_controls_of_the_actions_that_it_allows() {
     assert!(!challenges.is_empty());
     for (name, lesson) in challenges {
         let allowed = &lesson.steps[0].task.as_ref().unwrap().allowed;
-        let score = Score {
-            allowed: allowed.clone(),
-            ..Score::default()
-        };
+        let score = Score { allowed: allowed.clone(), ..Score::default() };
         let view = LessonView {
             about: lesson.about.clone(),
-            task: Some(TaskView {
-                score: Some(score),
-                ..TaskView::default()
-            }),
+            task: Some(TaskView { score: Some(score), ..TaskView::default() }),
             ..LessonView::default()
         };
         assert_eq!(

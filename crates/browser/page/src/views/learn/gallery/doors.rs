@@ -42,17 +42,23 @@ pub(super) fn doors(shown: Shown) -> AnyView {
     let questions = move || {
         let mut all = tiles(|doors| &doors.questions, TILES - 2);
         all.push(tool_tile(Tool::Rules, "is_up_to_date =\n  …", "Your own question"));
-        all.push(tool_tile(
-            Tool::Logs,
-            "S1: 1 2 4\nS2: 1 2\nS3: 1 3",
-            "Who can be elected?",
-        ));
+        all.push(tool_tile(Tool::Logs, "S1: 1 2 4\nS2: 1 2\nS3: 1 3", "Who can be elected?"));
         all
     };
     view! {
         {door("Break it", about_dares, None, Box::new(move || tiles(|doors| &doors.dares, TILES)))}
-        {door("Understand it", fixed("Twelve lessons, each a real run."), Some(more(shown, "lessons", "All lessons, and real bugs")), Box::new(move || tiles(|doors| &doors.lessons, TILES)))}
-        {door("Question it", fixed("Change a line of Raft: unsafe, stuck or harmless?"), Some(more(shown, "questions", "All questions")), Box::new(questions))}
+        {door(
+            "Understand it",
+            fixed("Twelve lessons, each a real run."),
+            Some(more(shown, "lessons", "All lessons, and real bugs")),
+            Box::new(move || tiles(|doors| &doors.lessons, TILES)),
+        )}
+        {door(
+            "Question it",
+            fixed("Change a line of Raft: unsafe, stuck or harmless?"),
+            Some(more(shown, "questions", "All questions")),
+            Box::new(questions),
+        )}
     }
     .into_any()
 }
@@ -60,7 +66,11 @@ pub(super) fn doors(shown: Shown) -> AnyView {
 fn door(name: &'static str, about: Text, more: Option<AnyView>, tiles: Box<dyn Fn() -> Vec<Item> + Send>) -> AnyView {
     view! {
         <div class="door">
-            <div class="door-head"><h3>{name}</h3><p>{about}</p>{more}</div>
+            <div class="door-head">
+                <h3>{name}</h3>
+                <p>{about}</p>
+                {more}
+            </div>
             <ul class="tiles">{list(tiles)}</ul>
         </div>
     }
@@ -69,13 +79,16 @@ fn door(name: &'static str, about: Text, more: Option<AnyView>, tiles: Box<dyn F
 
 /// Returns the button that lists all cards, beginning with this part.
 fn more(shown: Shown, part: &'static str, label: &'static str) -> AnyView {
-    view! { <button class="quiet" data-all=part on:click=act(move || shown.list_all(part))>{label}</button> }.into_any()
+    view! {
+        <button class="quiet" data-all=part on:click=act(move || shown.list_all(part))>
+            {label}
+        </button>
+    }
+    .into_any()
 }
 
 fn tile(shown: Shown, position: usize, card: Card) -> AnyView {
-    let Card {
-        name, about, bookmark, ..
-    } = card.clone();
+    let Card { name, about, bookmark, .. } = card.clone();
     let (kind, title, summary) = (about.kind, about.title.clone(), about.summary.clone());
     let picture = match about.first_edit.replacen(" = ", " =\n  ", 1) {
         edit if kind == LessonKind::Question => code(edit),
@@ -98,10 +111,20 @@ fn tile(shown: Shown, position: usize, card: Card) -> AnyView {
     let number = (kind == LessonKind::Lesson).then(|| (position + 1).to_string());
     view! {
         <li>
-            <button class=class data-lesson=name.clone() aria-current=is_next title=summary on:click=opens(name.clone())>
+            <button
+                class=class
+                data-lesson=name.clone()
+                aria-current=is_next
+                title=summary
+                on:click=opens(name.clone())
+            >
                 {picture}
-                <b data-number=number data-own-text="">{title}</b>
-                <span class="tile-rule" hidden=hides_rule>{RULES.get(position).copied()}</span>
+                <b data-number=number data-own-text="">
+                    {title}
+                </b>
+                <span class="tile-rule" hidden=hides_rule>
+                    {RULES.get(position).copied()}
+                </span>
                 <span class="tile-reached">{text}</span>
             </button>
         </li>
@@ -110,7 +133,12 @@ fn tile(shown: Shown, position: usize, card: Card) -> AnyView {
 }
 
 fn code(text: String) -> AnyView {
-    view! { <code class="still" lang="en" aria-hidden="true">{text}</code> }.into_any()
+    view! {
+        <code class="still" lang="en" aria-hidden="true">
+            {text}
+        </code>
+    }
+    .into_any()
 }
 
 fn tool_tile(tool: Tool, example: &'static str, hint: &'static str) -> Item {
@@ -118,7 +146,9 @@ fn tool_tile(tool: Tool, example: &'static str, hint: &'static str) -> Item {
         view! {
             <li>
                 <button class="tile" data-do=tool.name() on:click=act(move || tool.open())>
-                    {code(example.to_owned())}<b>{tool.title()}</b><span class="tile-reached">{hint}</span>
+                    {code(example.to_owned())}
+                    <b>{tool.title()}</b>
+                    <span class="tile-reached">{hint}</span>
                 </button>
             </li>
         }
@@ -132,23 +162,16 @@ pub(super) fn opens(name: String) -> Box<dyn FnMut(web_sys::MouseEvent)> {
 /// Returns the filled button that opens the next card.
 pub(super) fn next_step(doors: Memo<Doors>) -> AnyView {
     let card = move || learning::card(current(doors).next()?);
-    let verb: Text = Box::new(move || {
-        if current(doors).has_progress() {
-            "Go on:"
-        } else {
-            "Begin:"
-        }
-        .to_owned()
-    });
+    let verb: Text = Box::new(move || if current(doors).has_progress() { "Go on:" } else { "Begin:" }.to_owned());
     let title: Text = Box::new(move || card().map(|card| card.about.title).unwrap_or_default());
     let is_hidden: Flag = Box::new(move || card().is_none());
-    let open = act(move || {
-        untrack(card)
-            .into_iter()
-            .for_each(|card| send(Command::OpenNamedLesson(card.name)))
-    });
+    let open = act(move || untrack(card).into_iter().for_each(|card| send(Command::OpenNamedLesson(card.name))));
     view! {
-        <button class="next" data-do="next-card" hidden=is_hidden on:click=open><span>{verb}</span>" "<span data-own-text="">{title}</span></button>
+        <button class="next" data-do="next-card" hidden=is_hidden on:click=open>
+            <span>{verb}</span>
+            " "
+            <span data-own-text="">{title}</span>
+        </button>
     }
     .into_any()
 }

@@ -58,13 +58,24 @@ pub(crate) fn GalleryContent() -> impl IntoView {
         <div class="gallery-head">
             <h2>{heading}</h2>
             {doors::next_step(shown.doors)}
-            <input type="search" aria-label="Search the gallery" placeholder="Search" prop:value=move || shown.query.get()
-                on:input=widgets::on(move |event: web_sys::Event| shown.query.set(event_target_value(&event))) />
-            <button class="gallery-close" aria-label="Close the gallery" on:click=act(close)>"×"</button>
+            <input
+                type="search"
+                aria-label="Search the gallery"
+                placeholder="Search"
+                prop:value=move || shown.query.get()
+                on:input=widgets::on(move |event: web_sys::Event| shown.query.set(event_target_value(&event)))
+            />
+            <button class="gallery-close" aria-label="Close the gallery" on:click=act(close)>
+                "×"
+            </button>
         </div>
-        <div class="gallery-notices" role="alert">{notices}</div>
+        <div class="gallery-notices" role="alert">
+            {notices}
+        </div>
         <div class="gallery-status">
-            <button class="quiet" data-do="home" hidden=lacks_list on:click=back>"‹ Back to the overview"</button>
+            <button class="quiet" data-do="home" hidden=lacks_list on:click=back>
+                "‹ Back to the overview"
+            </button>
             <p role="status">{status}</p>
         </div>
         {move || body.get().map(|shows_list| if shows_list { path::all_cards(shown) } else { home(shown) })}
@@ -92,28 +103,47 @@ pub(crate) fn WelcomeBack() -> impl IntoView {
     });
     let doors = Shown::new(RwSignal::default()).doors;
     let is_hidden: Flag = Box::new(move || !is_due.get() || doors.with(|it| !it.has_progress() || it.next().is_none()));
-    view! { <div class="next-step welcome-back" hidden=is_hidden><p>"Welcome back."</p>{doors::next_step(doors)}</div> }
+    view! {
+        <div class="next-step welcome-back" hidden=is_hidden>
+            <p>"Welcome back."</p>
+            {doors::next_step(doors)}
+        </div>
+    }
 }
 
 fn home(shown: Shown) -> AnyView {
     let tool = |tool: Tool| {
-        view! { <button class="quiet" data-do=tool.name() title=tool.summary() on:click=act(move || tool.open())>{tool.title()}</button> }
+        view! {
+            <button class="quiet" data-do=tool.name() title=tool.summary() on:click=act(move || tool.open())>
+                {tool.title()}
+            </button>
+        }
     };
     // The first two have tiles, and the last has its button in the settings.
     let tools = Tool::ALL.into_iter().skip(2).take(4).map(tool).collect_view();
     view! {
         {doors::doors(shown)}
         <div class="gallery-foot">
-            <div><span>"Just watch:"</span>{SIGHTS.map(sight).collect_view()}</div>
-            <div><span>"Tools:"</span>{tools}</div>
+            <div>
+                <span>"Just watch:"</span>
+                {SIGHTS.map(sight).collect_view()}
+            </div>
+            <div>
+                <span>"Tools:"</span>
+                {tools}
+            </div>
         </div>
     }
     .into_any()
 }
 
 fn sight((name, label): (&'static str, &'static str)) -> AnyView {
-    view! { <button class="quiet" data-sight=name on:click=act(move || send(Command::OpenNamedLesson(name.to_owned())))>{label}</button> }
-        .into_any()
+    view! {
+        <button class="quiet" data-sight=name on:click=act(move || send(Command::OpenNamedLesson(name.to_owned())))>
+            {label}
+        </button>
+    }
+    .into_any()
 }
 
 /// Returns the result of the search.

@@ -36,8 +36,15 @@ pub(super) fn all_cards(shown: Shown) -> AnyView {
     view! {
         {part("words", "Glossary", shown, meanings)}
         {part("tools", "Tools", shown, |shown| found(shown, true))}
-        <ol class="stations" data-part="lessons" tabindex="-1" class:searching=move || current(shown.found).is_some()>{stations}</ol>
-        {part("questions", "Change a line of Raft: unsafe, stuck or harmless?", shown, |shown| cards(among(shown, current(shown.outline).questions)))}
+        <ol class="stations" data-part="lessons" tabindex="-1" class:searching=move || current(shown.found).is_some()>
+            {stations}
+        </ol>
+        {part(
+            "questions",
+            "Change a line of Raft: unsafe, stuck or harmless?",
+            shown,
+            |shown| cards(among(shown, current(shown.outline).questions)),
+        )}
         {part("others", "More cards", shown, |shown| cards(among(shown, current(shown.outline).others)))}
         {part("rules", "Rules", shown, |shown| found(shown, false))}
     }
@@ -48,7 +55,10 @@ fn part(name: &'static str, heading: &'static str, shown: Shown, items: fn(Shown
     let is_empty: Flag = Box::new(move || items(shown).is_empty());
     let items = list(Box::new(move || items(shown)));
     view! {
-        <div class="gallery-part" data-part=name tabindex="-1" hidden=is_empty><h3>{heading}</h3><ul class="cards">{items}</ul></div>
+        <div class="gallery-part" data-part=name tabindex="-1" hidden=is_empty>
+            <h3>{heading}</h3>
+            <ul class="cards">{items}</ul>
+        </div>
     }
     .into_any()
 }
@@ -58,7 +68,14 @@ fn meanings(shown: Shown) -> Vec<Item> {
     let meaning = |word: &Word| {
         let (title, meaning) = (word.title.clone(), word.meaning.clone());
         item(word.key.clone(), move || {
-            view! { <li class="card meaning" data-own-text=""><span class="card-texts"><b>{title}</b><span class="summary">{meaning}</span></span></li> }
+            view! {
+                <li class="card meaning" data-own-text="">
+                    <span class="card-texts">
+                        <b>{title}</b>
+                        <span class="summary">{meaning}</span>
+                    </span>
+                </li>
+            }
         })
     };
     Vec::from_iter(glossary().named(&shown.query.get()).map(meaning))
@@ -77,11 +94,9 @@ fn other_place(place: Place) -> Option<Item> {
         Place::Card(_) => return None,
         Place::Tool(tool) => (tool.name(), tool.title(), tool.summary()),
         Place::Rule(Row::Line(line)) => (line.name(), line.question(), line.reason()),
-        Place::Rule(Row::Switch(rule)) => (
-            rule.name(),
-            trace::rules::title(rule),
-            "See what breaks without this rule.",
-        ),
+        Place::Rule(Row::Switch(rule)) => {
+            (rule.name(), trace::rules::title(rule), "See what breaks without this rule.")
+        }
     };
     Some(item(name.to_owned(), move || {
         let open = act(move || match place {
@@ -90,7 +105,14 @@ fn other_place(place: Place) -> Option<Item> {
             Place::Rule(row) => rules::open::row(row),
         });
         view! {
-            <li><button class="card" data-do=name on:click=open><span class="card-texts"><b>{title}</b><span class="summary">{summary}</span></span></button></li>
+            <li>
+                <button class="card" data-do=name on:click=open>
+                    <span class="card-texts">
+                        <b>{title}</b>
+                        <span class="summary">{summary}</span>
+                    </span>
+                </button>
+            </li>
         }
     }))
 }
@@ -100,13 +122,7 @@ fn station(shown: Shown, position: usize, lesson: Card, beneath: Vec<String>) ->
     let name = lesson.name.clone();
     let all = [&beneath[..], std::slice::from_ref(&name)].concat();
     let is_left_out: Flag = Box::new(move || among(shown, all.clone()).is_empty());
-    let is_done = move || {
-        current(shown.doors)
-            .lessons
-            .0
-            .get(position)
-            .is_some_and(|it| it.1 == Reached::All)
-    };
+    let is_done = move || current(shown.doors).lessons.0.get(position).is_some_and(|it| it.1 == Reached::All);
     let beneath = list(Box::new(move || cards(among(shown, beneath.clone()))));
     let (open, texts) = (opens(name.clone()), texts(lesson));
     view! {
@@ -129,32 +145,23 @@ fn cards(names: Vec<String>) -> Vec<Item> {
 fn card(card: Card) -> AnyView {
     let (name, open) = (card.name.clone(), opens(card.name.clone()));
     let texts = texts(card);
-    view! { <li><button class="card" data-lesson=name on:click=open>{texts}</button></li> }.into_any()
+    view! {
+        <li>
+            <button class="card" data-lesson=name on:click=open>
+                {texts}
+            </button>
+        </li>
+    }
+    .into_any()
 }
 
 /// Shows what a lesson or another card says about itself, and how far the learner has come in it.
-fn texts(
-    Card {
-        name, about, bookmark, ..
-    }: Card,
-) -> AnyView {
-    let About {
-        title,
-        summary,
-        minutes,
-        paper,
-        is_ablated,
-        is_edited,
-        ..
-    } = about.clone();
+fn texts(Card { name, about, bookmark, .. }: Card) -> AnyView {
+    let About { title, summary, minutes, paper, is_ablated, is_edited, .. } = about.clone();
     let (kind, assumes_knowledge) = (kind_name(&name, &about), about.level != Level::FirstContact);
     let progress = move || {
         let bookmark = bookmark.get();
-        let class = if progress::is_done(&about, &bookmark) {
-            "reached ok"
-        } else {
-            "reached"
-        };
+        let class = if progress::is_done(&about, &bookmark) { "reached ok" } else { "reached" };
         view! { <span class=class>{progress::text(&about, &bookmark)}</span> }
     };
     view! {
@@ -162,14 +169,22 @@ fn texts(
             <b data-own-text="">{title}</b>
             <span class="facts">
                 <span class="card-kind">{kind}</span>
-                <span class="card-level" hidden=assumes_knowledge>"for beginners"</span>
+                <span class="card-level" hidden=assumes_knowledge>
+                    "for beginners"
+                </span>
                 <span class="card-minutes">{format!("{minutes} min")}</span>
                 <span class="card-source">{paper}</span>
-                <span class="warn" hidden=!is_ablated>"rule off"</span>
-                <span class="warn" hidden=!is_edited>"edited"</span>
+                <span class="warn" hidden=!is_ablated>
+                    "rule off"
+                </span>
+                <span class="warn" hidden=!is_edited>
+                    "edited"
+                </span>
                 {progress}
             </span>
-            <span class="summary" data-own-text="">{summary}</span>
+            <span class="summary" data-own-text="">
+                {summary}
+            </span>
         </span>
     }
     .into_any()

@@ -33,15 +33,8 @@ pub(super) enum Tool {
 }
 
 impl Tool {
-    pub(super) const ALL: [Tool; 7] = [
-        Tool::Rules,
-        Tool::Logs,
-        Tool::WhatIf,
-        Tool::OwnRaft,
-        Tool::WriteLesson,
-        Tool::OpenLesson,
-        Tool::SplitVote,
-    ];
+    pub(super) const ALL: [Tool; 7] =
+        [Tool::Rules, Tool::Logs, Tool::WhatIf, Tool::OwnRaft, Tool::WriteLesson, Tool::OpenLesson, Tool::SplitVote];
 
     /// Returns its name in `path.txt`, which is also that of its button.
     pub(super) fn name(self) -> &'static str {
@@ -58,31 +51,19 @@ impl Tool {
 
     fn texts(self) -> [&'static str; 3] {
         match self {
-            Tool::Rules => [
-                "change-any-line",
-                "Change any line",
-                "Edit a rule of Raft, and find out what that does.",
-            ],
+            Tool::Rules => ["change-any-line", "Change any line", "Edit a rule of Raft, and find out what that does."],
             Tool::Logs => [
                 "set-up-logs",
                 "Set up logs",
                 "Can these logs occur? Who can be elected, and which entries are safe to apply?",
             ],
-            Tool::WhatIf => [
-                "what-if",
-                "What if…",
-                "Change a nextIndex, cut a log, or let a removed leader step down early",
-            ],
-            Tool::OwnRaft => [
-                "own-raft",
-                "Your own Raft…",
-                "Check the logs of your own implementation.",
-            ],
-            Tool::WriteLesson => [
-                "write-lesson",
-                "Write a lesson",
-                "Turn a run into steps and questions for a course.",
-            ],
+            Tool::WhatIf => {
+                ["what-if", "What if…", "Change a nextIndex, cut a log, or let a removed leader step down early"]
+            }
+            Tool::OwnRaft => ["own-raft", "Your own Raft…", "Check the logs of your own implementation."],
+            Tool::WriteLesson => {
+                ["write-lesson", "Write a lesson", "Turn a run into steps and questions for a course."]
+            }
             Tool::OpenLesson => ["open-lesson", "Open a lesson…", "Open the file of a teacher."],
             Tool::SplitVote => [
                 "tie-now",
@@ -146,9 +127,7 @@ impl Shown {
             doors: Memo::new(move |_| doors_of(outline.get())),
             query,
             found: Memo::new(move |_| {
-                Some(query.get())
-                    .filter(|it| !it.trim().is_empty())
-                    .map(|it| search(places(), &it))
+                Some(query.get()).filter(|it| !it.trim().is_empty()).map(|it| search(places(), &it))
             }),
             lists_all: RwSignal::new(false),
         }
@@ -180,11 +159,7 @@ impl Shown {
 fn doors_of(outline: Outline) -> Doors {
     let door = |names: Vec<String>| {
         let cards = names.iter().filter_map(|name| learning::card(name));
-        Door(
-            cards
-                .map(|card| (card.name, progress::reached(&card.about, &card.bookmark.get())))
-                .collect(),
-        )
+        Door(cards.map(|card| (card.name, progress::reached(&card.about, &card.bookmark.get()))).collect())
     };
     if outline.stations.is_empty() {
         return Doors::default();
@@ -206,19 +181,11 @@ fn places() -> Vec<(Place, String)> {
     }
     let can_tie = !model().shows_past() && !model().shows_lesson() && model().can_split_vote();
     for tool in Tool::ALL.into_iter().filter(|tool| can_tie || *tool != Tool::SplitVote) {
-        let texts = [
-            translated(tool.title()),
-            translated(tool.summary()),
-            path.topics(tool.name(), &glossary),
-        ];
+        let texts = [translated(tool.title()), translated(tool.summary()), path.topics(tool.name(), &glossary)];
         all.push((Place::Tool(tool), texts.join(" ")));
     }
     for &line in Line::ALL {
-        let texts = [
-            line.name().to_owned(),
-            translated(line.question()),
-            translated(line.reason()),
-        ];
+        let texts = [line.name().to_owned(), translated(line.question()), translated(line.reason())];
         all.push((Place::Rule(Row::Line(line)), texts.join(" ")));
     }
     for &rule in Rule::ALL {

@@ -19,20 +19,20 @@ const CELL: f64 = 0.135;
 pub(super) fn still(card: Card) -> AnyView {
     let arrived = card.still.clone();
     Effect::new(move || learning::ask_for_still(&card));
-    let shapes = list(Box::new(move || {
-        arrived.read().as_ref().map(shapes).unwrap_or_default()
-    }));
-    view! { <svg class="still" viewBox="0 0 2 0.93" aria-hidden="true">{shapes}</svg> }.into_any()
+    let shapes = list(Box::new(move || arrived.read().as_ref().map(shapes).unwrap_or_default()));
+    view! {
+        <svg class="still" viewBox="0 0 2 0.93" aria-hidden="true">
+            {shapes}
+        </svg>
+    }
+    .into_any()
 }
 
 fn shapes(still: &Still) -> Vec<Item> {
     let (count, mut all) = (still.0.len(), Vec::new());
     let mut add = |class: &'static str, term: Term, path: String| {
         let colour = term_variable(term);
-        all.push(item(
-            all.len().to_string(),
-            move || view! { <path class=class style:--c=colour d=path /> },
-        ));
+        all.push(item(all.len().to_string(), move || view! { <path class=class style:--c=colour d=path /> }));
     };
     let nodes = || (1..).map(NodeId).zip(&still.0);
     let place = |id| {
@@ -57,11 +57,7 @@ fn shapes(still: &Still) -> Vec<Item> {
             Some(Role::Candidate | Role::PreCandidate) => "still-candidate",
         };
         let radius = 1.3 * node_radius(count);
-        add(
-            class,
-            node.term,
-            format!("M{}m0 -{radius:.3}a{radius:.3} {radius:.3} 0 1 0 .001 0Z", place(id)),
-        );
+        add(class, node.term, format!("M{}m0 -{radius:.3}a{radius:.3} {radius:.3} 0 1 0 .001 0Z", place(id)));
         let top = 0.485 + row * (f64::from(id.0) - 1.0 - count as f64 / 2.0);
         let left = LOGS_LEFT + CELL * (STILL_ENTRIES_MAX - node.log.len()) as f64 / 2.0;
         for (column, entry) in node.log.iter().enumerate() {
@@ -72,11 +68,7 @@ fn shapes(still: &Still) -> Vec<Item> {
                 (_, false) => "still-entry",
             };
             let (x, width, height) = (left + CELL * column as f64, 0.66 * CELL, 0.6 * row);
-            add(
-                class,
-                term,
-                format!("M{x:.3} {top:.3}h{width:.3}v{height:.3}h-{width:.3}Z"),
-            );
+            add(class, term, format!("M{x:.3} {top:.3}h{width:.3}v{height:.3}h-{width:.3}Z"));
         }
     }
     if let Some(group) = wall(still) {

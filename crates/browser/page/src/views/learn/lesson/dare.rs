@@ -61,21 +61,27 @@ fn move_list() -> impl IntoView {
         let (heading, (place, at)) = (made.heading.clone(), made.start);
         item(format!("{position} {} {heading} {place:?}", at.0), move || {
             let turns = list(Box::new(move || {
-                let turns = current(all)
-                    .into_iter()
-                    .skip(position)
-                    .take(1)
-                    .flat_map(|made| made.turns);
+                let turns = current(all).into_iter().skip(position).take(1).flat_map(|made| made.turns);
                 let turn = |(number, turn): (usize, String)| {
-                    item(format!("{number} {turn}"), move || view! { " "<span>{turn}</span> })
+                    item(format!("{number} {turn}"), move || {
+                        view! {
+                            " "
+                            <span>{turn}</span>
+                        }
+                    })
                 };
                 turns.enumerate().map(turn).collect()
             }));
             let is_shown = move || current(all).get(position).is_some_and(|made| made.is_shown);
             view! {
                 <li class=text(move |_| if is_shown() { "shown" } else { "" }.to_owned())>
-                    <button title="Show this instant" data-at=at.0.to_string() on:click=act(move || send(PlayerCommand::GoTo(place, at)))>
-                        <b>{heading}</b>{turns}
+                    <button
+                        title="Show this instant"
+                        data-at=at.0.to_string()
+                        on:click=act(move || send(PlayerCommand::GoTo(place, at)))
+                    >
+                        <b>{heading}</b>
+                        {turns}
                     </button>
                 </li>
             }
@@ -88,7 +94,11 @@ fn move_list() -> impl IntoView {
         }
     });
     let lines = list(Box::new(move || current(all).iter().enumerate().map(line).collect()));
-    view! { <div class="episode moves"><ol aria-label="Your moves">{lines}</ol></div> }
+    view! {
+        <div class="episode moves">
+            <ol aria-label="Your moves">{lines}</ol>
+        </div>
+    }
 }
 
 /// Returns the nodes whose timers a person can choose from, if time waits and no node leads.
@@ -110,21 +120,38 @@ pub(crate) fn guide(cut_button: fn() -> AnyView) -> impl IntoView {
                 waiting_nodes(&model())
             });
             let plays = move |view: &LessonView| !is_won(view) && !view.is_elsewhere;
-            let has_ended = |model: &Model| with_lesson(|view| is_won(view) && !view.is_elsewhere) && model.slowed().is_none();
+            let has_ended =
+                |model: &Model| with_lesson(|view| is_won(view) && !view.is_elsewhere) && model.slowed().is_none();
             view! {
                 <div class="next-step dare-moves" hidden=lesson_flag(move |view| !plays(view))>
                     <p hidden=flag(move |_| !current(nodes).is_empty())>"Your move:"</p>
                     {timer_choice(nodes)}
-                    <button data-do="dare-start" data-next=".guide" hidden=flag(|model| model.shown().nodes().any(|node| node.runs()))
-                        on:click=act(|| send(Command::StartAll))>"Start all"</button>
+                    <button
+                        data-do="dare-start"
+                        data-next=".guide"
+                        hidden=flag(|model| model.shown().nodes().any(|node| node.runs()))
+                        on:click=act(|| send(Command::StartAll))
+                    >
+                        "Start all"
+                    </button>
                     {cut_button()}
-                    <button data-do="dare-push" data-next=COMPARE on:click=act(|| send(Command::Push))>{Source::Page.text(queue_box::push_label)}</button>
-                    <button data-do="dare-pop" data-next=COMPARE on:click=act(|| send(Command::Pop))>"Pop"</button>
+                    <button data-do="dare-push" data-next=COMPARE on:click=act(|| send(Command::Push))>
+                        {Source::Page.text(queue_box::push_label)}
+                    </button>
+                    <button data-do="dare-pop" data-next=COMPARE on:click=act(|| send(Command::Pop))>
+                        "Pop"
+                    </button>
                 </div>
                 <div class="next-step" hidden=flag(move |model| !has_ended(model))>
                     <p>"And real Raft?"</p>
-                    <button data-do="dare-compare" class="next" aria-haspopup="dialog"
-                        on:click=act(|| question_views::call(|views| (views.compare_with_rule)()))>"The same moves with the rule"</button>
+                    <button
+                        data-do="dare-compare"
+                        class="next"
+                        aria-haspopup="dialog"
+                        on:click=act(|| question_views::call(|views| (views.compare_with_rule)()))
+                    >
+                        "The same moves with the rule"
+                    </button>
                 </div>
             }
             .into_any()
@@ -136,14 +163,21 @@ fn timer_choice(nodes: Memo<Vec<NodeId>>) -> impl IntoView {
     let button = |id: NodeId| {
         item(id.to_string(), move || {
             view! {
-                <button data-timer=id.0.to_string() data-next=".guide" aria-label=format!("Fire the timer of {id}")
-                    on:click=act(move || send(UserAction::FireTimer(id)))>{id.0.to_string()}</button>
+                <button
+                    data-timer=id.0.to_string()
+                    data-next=".guide"
+                    aria-label=format!("Fire the timer of {id}")
+                    on:click=act(move || send(UserAction::FireTimer(id)))
+                >
+                    {id.0.to_string()}
+                </button>
             }
         })
     };
     view! {
         <div class="timer-choice" hidden=flag(move |_| current(nodes).is_empty())>
-            <span>"Let a timer run out:"</span>{list(Box::new(move || current(nodes).into_iter().map(button).collect()))}
+            <span>"Let a timer run out:"</span>
+            {list(Box::new(move || current(nodes).into_iter().map(button).collect()))}
         </div>
     }
 }
@@ -170,7 +204,14 @@ pub(super) fn progress() -> impl IntoView {
             if is_done { "done" } else { "" }.to_owned()
         });
         let is_open = lesson_text(move |view| pressed(view.dare().is_some_and(|dare| dare.rule() == Some(rule))));
-        view! { <button class=class aria-label=format!("Dare {number}") aria-current=is_open on:click=act(move || send(Command::OpenDare(rule)))></button> }
+        view! {
+            <button
+                class=class
+                aria-label=format!("Dare {number}")
+                aria-current=is_open
+                on:click=act(move || send(Command::OpenDare(rule)))
+            ></button>
+        }
     });
     let count = text(move |_| {
         let count = current(done).into_iter().filter(|is_done| *is_done).count();
@@ -179,7 +220,12 @@ pub(super) fn progress() -> impl IntoView {
     let is_uncounted = || lesson_flag(|view| view.dare().and_then(|dare| dare_without(dare.rule()?)).is_none());
     view! {
         <p class="dare-progress" hidden=lesson_flag(|view| view.dare().is_none())>
-            <span class="dots" hidden=is_uncounted()>{dots.collect_view()}</span><span hidden=is_uncounted()>{count}</span>" "<span>"This is not your own cluster."</span>
+            <span class="dots" hidden=is_uncounted()>
+                {dots.collect_view()}
+            </span>
+            <span hidden=is_uncounted()>{count}</span>
+            " "
+            <span>"This is not your own cluster."</span>
         </p>
     }
 }
@@ -222,27 +268,73 @@ pub(super) fn DareFoot() -> impl IntoView {
         HINTS.with(|hints| hints.set(next));
         browser::after(0, show_end_of_text);
     });
-    let next = act(|| {
-        send(Command::OpenNextDare {
-            except: untrack(|| with_lesson(|view| view.dare()?.rule())),
-        })
-    });
+    let next = act(|| send(Command::OpenNextDare { except: untrack(|| with_lesson(|view| view.dare()?.rule())) }));
     view! {
         <div class="lesson-foot dare-foot" hidden=lesson_flag(|view| view.dare().is_none())>
-            <button data-do="dare-undo" hidden=lesson_flag(move |view| view.is_elsewhere || is_won(view) && is_solution(view)) aria-disabled=lesson_text(move |view| pressed(!can_undo(view)))
-                data-next=COMPARE on:click=sending(LearnRequest::Undo)>"Undo"</button>
-            <button data-do="dare-hint" hidden=lesson_flag(move |view| !plays(view)) aria-disabled=lesson_text(move |view| pressed(!has_hint(view)))
-                data-next=COMPARE on:click=hint>"Hint"</button>
-            <button data-do="dare-show" hidden=lesson_flag(move |view| !plays(view) || !has_solution(view)) data-next=COMPARE
-                on:click=sending(LearnRequest::ShowSolution)>"Show me"</button>
-            <button data-do="dare-prove" hidden=lesson_flag(move |view| !has_ended(view) || !lacks_proof(view)) data-next=COMPARE
-                on:click=act(|| send(Command::Pop))>{lesson_text(proof_label)}</button>
-            <button data-do="dare-link" hidden=lesson_flag(move |view| !has_ended(view))
-                on:click=act(|| question_views::call(|views| (views.copy_dare_link)()))>"Copy link"</button>
-            <button data-do="dare-try" hidden=lesson_flag(move |view| !has_ended(view) || !is_solution(view)) data-next="[data-do=dare-hint]"
-                on:click=sending(LearnRequest::Restart)>"Try it yourself"</button>
-            <button data-do="dare-next" hidden=lesson_flag(move |view| !has_ended(view) || is_solution(view)) on:click=next>{lesson_text(|_| next_label())}</button>
-            <button data-do="dare-return" class="on" hidden=lesson_flag(|view| !view.is_elsewhere) on:click=sending(LearnRequest::Go(0))>"Return to step"</button>
+            <button
+                data-do="dare-undo"
+                hidden=lesson_flag(move |view| view.is_elsewhere || is_won(view) && is_solution(view))
+                aria-disabled=lesson_text(move |view| pressed(!can_undo(view)))
+                data-next=COMPARE
+                on:click=sending(LearnRequest::Undo)
+            >
+                "Undo"
+            </button>
+            <button
+                data-do="dare-hint"
+                hidden=lesson_flag(move |view| !plays(view))
+                aria-disabled=lesson_text(move |view| pressed(!has_hint(view)))
+                data-next=COMPARE
+                on:click=hint
+            >
+                "Hint"
+            </button>
+            <button
+                data-do="dare-show"
+                hidden=lesson_flag(move |view| !plays(view) || !has_solution(view))
+                data-next=COMPARE
+                on:click=sending(LearnRequest::ShowSolution)
+            >
+                "Show me"
+            </button>
+            <button
+                data-do="dare-prove"
+                hidden=lesson_flag(move |view| !has_ended(view) || !lacks_proof(view))
+                data-next=COMPARE
+                on:click=act(|| send(Command::Pop))
+            >
+                {lesson_text(proof_label)}
+            </button>
+            <button
+                data-do="dare-link"
+                hidden=lesson_flag(move |view| !has_ended(view))
+                on:click=act(|| question_views::call(|views| (views.copy_dare_link)()))
+            >
+                "Copy link"
+            </button>
+            <button
+                data-do="dare-try"
+                hidden=lesson_flag(move |view| !has_ended(view) || !is_solution(view))
+                data-next="[data-do=dare-hint]"
+                on:click=sending(LearnRequest::Restart)
+            >
+                "Try it yourself"
+            </button>
+            <button
+                data-do="dare-next"
+                hidden=lesson_flag(move |view| !has_ended(view) || is_solution(view))
+                on:click=next
+            >
+                {lesson_text(|_| next_label())}
+            </button>
+            <button
+                data-do="dare-return"
+                class="on"
+                hidden=lesson_flag(|view| !view.is_elsewhere)
+                on:click=sending(LearnRequest::Go(0))
+            >
+                "Return to step"
+            </button>
         </div>
     }
 }

@@ -31,7 +31,13 @@ pub(super) fn offer(view: &LessonView) -> Option<Item> {
     (is_at_end && !text.is_empty()).then(|| {
         item(format!("0 {text}"), move || {
             let open = act(move || send(Command::OpenRules(Some(text.clone()))));
-            view! { <p><button data-do="lesson-change" on:click=open>"Change it yourself"</button></p> }
+            view! {
+                <p>
+                    <button data-do="lesson-change" on:click=open>
+                        "Change it yourself"
+                    </button>
+                </p>
+            }
         })
     })
 }

@@ -30,7 +30,12 @@ pub(super) fn HallButton() -> impl IntoView {
         event.stop_propagation();
     });
     view! {
-        <button class="hall" aria-label="Large type" title="Large type for a lecture hall; ← and → turn the steps"
-            aria-pressed=move || pressed(is_large.get()) on:click=act(move || is_large.update(|it| *it = !*it))></button>
+        <button
+            class="hall"
+            aria-label="Large type"
+            title="Large type for a lecture hall; ← and → turn the steps"
+            aria-pressed=move || pressed(is_large.get())
+            on:click=act(move || is_large.update(|it| *it = !*it))
+        ></button>
     }
 }

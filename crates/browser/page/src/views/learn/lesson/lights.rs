@@ -46,11 +46,7 @@ fn unfold_for(view: Option<&LessonView>) {
     let (model, is_needed) = (model(), view.is_some_and(|view| view.lights.area == Some(Area::Load)));
     if is_needed != HAS_UNFOLDED.get() && !(is_needed && model.is_unfolded(Part::Queue)) {
         HAS_UNFOLDED.set(is_needed);
-        send(if is_needed {
-            Command::Unfold(Part::Queue)
-        } else {
-            Command::Fold(Part::Queue)
-        });
+        send(if is_needed { Command::Unfold(Part::Queue) } else { Command::Fold(Part::Queue) });
     }
 }
 

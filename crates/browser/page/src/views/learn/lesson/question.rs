@@ -47,14 +47,7 @@ pub(super) fn answer_by_click_on_ring() {
     });
 }
 
-fn choices(
-    QuestionView {
-        choices,
-        asks_for_node,
-        reply,
-        ..
-    }: QuestionView,
-) -> impl IntoView {
+fn choices(QuestionView { choices, asks_for_node, reply, .. }: QuestionView) -> impl IntoView {
     let is_answered = reply.is_some();
     let choice = |(position, text): (u32, String)| {
         let class = match &reply {
@@ -63,14 +56,23 @@ fn choices(
             _ => "",
         };
         view! {
-            <button class=class disabled=is_answered hidden={is_answered && class.is_empty()} data-own-text=(!asks_for_node).then_some("")
-                on:click=sending(LearnRequest::Answer(position))>{text}</button>
+            <button
+                class=class
+                disabled=is_answered
+                hidden=is_answered && class.is_empty()
+                data-own-text=(!asks_for_node).then_some("")
+                on:click=sending(LearnRequest::Answer(position))
+            >
+                {text}
+            </button>
         }
     };
     view! {
-        <div class={if asks_for_node { "answers nodes" } else { "answers" }} role="group" aria-label="Your prediction">
+        <div class=if asks_for_node { "answers nodes" } else { "answers" } role="group" aria-label="Your prediction">
             {(0..).zip(choices).map(choice).collect_view()}
-            <p class="how" hidden={is_answered || !asks_for_node}>"You can also press the node on the ring."</p>
+            <p class="how" hidden=is_answered || !asks_for_node>
+                "You can also press the node on the ring."
+            </p>
         </div>
     }
 }
@@ -90,8 +92,15 @@ fn instant((first, last): (Instant, Instant)) -> impl IntoView {
     view! {
         <div class="answers" role="group" aria-label="Your prediction" aria-live="off">
             <p class="how">"Choose that instant on the timeline, or move this slider."</p>
-            <input type="range" max=POSITIONS prop:value=position aria-label="Instant of your answer" disabled=is_elsewhere()
-                aria-valuetext=text(|model| clock(model.shown_at())) on:input=slide />
+            <input
+                type="range"
+                max=POSITIONS
+                prop:value=position
+                aria-label="Instant of your answer"
+                disabled=is_elsewhere()
+                aria-valuetext=text(|model| clock(model.shown_at()))
+                on:input=slide
+            />
             <button disabled=is_elsewhere() on:click=sending(LearnRequest::Answer(0))>
                 {text(|model| format!("It happens here, at {}", clock(model.shown_at())))}
             </button>
@@ -99,23 +108,22 @@ fn instant((first, last): (Instant, Instant)) -> impl IntoView {
     }
 }
 
-fn reply(
-    ReplyView {
-        is_right,
-        facts,
-        chosen,
-        ..
-    }: ReplyView,
-) -> impl IntoView {
-    let (class, verdict) = if is_right {
-        ("ok", "Right.")
-    } else {
-        ("warn", "The run says otherwise.")
-    };
+fn reply(ReplyView { is_right, facts, chosen, .. }: ReplyView) -> impl IntoView {
+    let (class, verdict) = if is_right { ("ok", "Right.") } else { ("warn", "The run says otherwise.") };
     view! {
         <p class="reply">
-            <b class=class hidden={chosen == NO_ANSWER}>{verdict}</b>
-            {facts.into_iter().map(|fact| view! { " "<span>{fact}</span> }).collect_view()}
+            <b class=class hidden=chosen == NO_ANSWER>
+                {verdict}
+            </b>
+            {facts
+                .into_iter()
+                .map(|fact| {
+                    view! {
+                        " "
+                        <span>{fact}</span>
+                    }
+                })
+                .collect_view()}
         </p>
     }
 }

@@ -22,11 +22,21 @@ pub(super) fn stage(slide: RwSignal<Slide>, on_frame: OnFrame, motion: impl Fn()
     let count = Memo::new(move |_| slide.read().cluster.nodes().count());
     view! {
         <div class="pair-stage">
-            <div class="pair-state"><Headline source /><QueueBox source /></div>
-            <div class="pair-ring" inert><div class="ring-space"><div class="ring-stage">
-                <canvas node_ref=canvas aria-hidden="true"></canvas>
-                <Walls source />{move || ring_buttons(source, count.get())}<You source /><Counts source />
-            </div></div></div>
+            <div class="pair-state">
+                <Headline source />
+                <QueueBox source />
+            </div>
+            <div class="pair-ring" inert>
+                <div class="ring-space">
+                    <div class="ring-stage">
+                        <canvas node_ref=canvas aria-hidden="true"></canvas>
+                        <Walls source />
+                        {move || ring_buttons(source, count.get())}
+                        <You source />
+                        <Counts source />
+                    </div>
+                </div>
+            </div>
             <LogTable source />
         </div>
     }
@@ -40,9 +50,7 @@ fn picture(slide: &Slide, motion: f64) -> Picture<'_> {
         .flights
         .arriving(now)
         .filter(|it| it.ends != Instant::NEVER && matches!(meaning(it, cluster, None), Meaning::Says(_)));
-    let halfway = worded
-        .max_by_key(|it| it.sent)
-        .map_or(now, |it| it.sent + Duration(it.ends.since(it.sent).0 / 2));
+    let halfway = worded.max_by_key(|it| it.sent).map_or(now, |it| it.sent + Duration(it.ends.since(it.sent).0 / 2));
     let drawn = now + Duration((halfway.since(now).0 as f64 * motion) as u64);
     Picture {
         cluster,

@@ -93,8 +93,7 @@ impl Oracle<'_> {
                     })
             }
         };
-        self.findings
-            .require(is_true, "count", &|| format!("Count of {}: {drawn:?}", node.id));
+        self.findings.require(is_true, "count", &|| format!("Count of {}: {drawn:?}", node.id));
     }
 
     pub(super) fn change(&mut self) {
@@ -118,10 +117,7 @@ impl Oracle<'_> {
             |voters: &Vec<NodeId>| voters.iter().filter(may_have_data).count() >= ledger.needed(voters.len());
         let can_have_leader = || ledger.leaders().next().is_some() || voter_sets(plan).iter().all(has_data);
         let is_planned = || Some(self.leader()?.status.configuration == *plan && plan.is_changing() && !plan.is_joint);
-        let is_newcomer = |id| {
-            plan.member(id)
-                .is_some_and(|it| !it.is_voter && it.goal == Standing::Voter)
-        };
+        let is_newcomer = |id| plan.member(id).is_some_and(|it| !it.is_voter && it.goal == Standing::Voter);
         let holds_up = |id| {
             let (named, leader) = (self.named?, self.leader()?);
             let due = leader.status.commit_index.max(leader.status.configuration_index);

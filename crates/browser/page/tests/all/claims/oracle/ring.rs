@@ -84,33 +84,22 @@ impl Oracle<'_> {
             let is_walled = walls.iter().any(|wall| wall.separates(from, to));
             let is_apart = (sides.iter()).any(|side| side.nodes.contains(&from) != side.nodes.contains(&to));
             let is_cut = !ledger.sends(from, to);
-            (self.findings).require(is_cut || !(is_walled || is_apart), "ring", &|| {
-                format!("Wall between {from} and {to}")
-            });
+            (self.findings)
+                .require(is_cut || !(is_walled || is_apart), "ring", &|| format!("Wall between {from} and {to}"));
             let mark = marks.iter().find(|mark| {
-                [
-                    CutMark::Both(from, to),
-                    CutMark::Both(to, from),
-                    CutMark::OneWay(from, to),
-                ]
-                .contains(mark)
+                [CutMark::Both(from, to), CutMark::Both(to, from), CutMark::OneWay(from, to)].contains(mark)
             });
             match mark {
                 Some(mark) => self.findings.judge(mark, &"", is_cut),
                 None => {
                     let is_shown = !is_cut || is_walled || !is_drawn(from) || !is_drawn(to);
-                    self.findings
-                        .require(is_shown, "ring", &|| format!("Unmarked cut from {from} to {to}"));
+                    self.findings.require(is_shown, "ring", &|| format!("Unmarked cut from {from} to {to}"));
                 }
             }
         }
         for side in sides {
             let is_true = self.is_strength(side.voters, &side.nodes);
-            self.findings.judge(
-                &side.border,
-                &format!("{} of {}", side.voters.count, side.voters.all),
-                is_true,
-            );
+            self.findings.judge(&side.border, &format!("{} of {}", side.voters.count, side.voters.all), is_true);
         }
     }
 }

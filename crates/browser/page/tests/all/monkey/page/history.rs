@@ -11,10 +11,7 @@ pub(crate) struct History {
 
 impl History {
     pub(super) fn new() -> History {
-        History {
-            entries: vec![Address::default()],
-            position: 0,
-        }
+        History { entries: vec![Address::default()], position: 0 }
     }
 
     pub(crate) fn current(&self) -> &Address {

@@ -35,9 +35,7 @@ impl Page {
             }
             LaterEffect::FetchLessons => {
                 self.asked_wall_ms = self.wall_ms;
-                let files = LESSONS
-                    .iter()
-                    .map(|file| (file.clone(), self.site.bookmark(&file.name)));
+                let files = LESSONS.iter().map(|file| (file.clone(), self.site.bookmark(&file.name)));
                 self.answer(Port::Files, LaterInput::Lessons(Some(files.collect())));
             }
             LaterEffect::OpenAtBookmark(file) => {

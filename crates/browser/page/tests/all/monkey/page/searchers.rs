@@ -23,14 +23,7 @@ pub(crate) struct SearchWorker {
 
 impl SearchWorker {
     pub(super) fn new(search: u32, kind: Searcher) -> SearchWorker {
-        SearchWorker {
-            search,
-            kind,
-            jobs: VecDeque::new(),
-            futures: None,
-            seeds: None,
-            verdict: VecDeque::new(),
-        }
+        SearchWorker { search, kind, jobs: VecDeque::new(), futures: None, seeds: None, verdict: VecDeque::new() }
     }
 
     /// Works up to its next report.

@@ -38,9 +38,7 @@ impl Oracle<'_> {
             }
             OfChange::VotesSplit { candidates, term } => {
                 let stands = |id: &NodeId| {
-                    self.is(*id, |own| {
-                        (own.role, own.term, own.voted_for) == (Role::Candidate, *term, Some(*id))
-                    })
+                    self.is(*id, |own| (own.role, own.term, own.voted_for) == (Role::Candidate, *term, Some(*id)))
                 };
                 self.truth.ids().filter(stands).count() == *candidates
             }
@@ -81,22 +79,12 @@ impl Oracle<'_> {
     /// Reports whether the best node reaches `count` of `all` voters, and an election or a commit needs more: `needed`.
     pub(super) fn lacks_edited(&self, members: &Configuration, (count, needed, all): (usize, usize, usize)) -> bool {
         let (voters, works) = (&voter_sets(members)[0], |id: NodeId| self.is(id, |node| !node.paused));
-        let always_works = |id: NodeId| {
-            self.window(id)
-                .all(|state| state.is_some_and(|node| !node.status.paused))
-        };
+        let always_works = |id: NodeId| self.window(id).all(|state| state.is_some_and(|node| !node.status.paused));
         let best = |works: &dyn Fn(NodeId) -> bool| {
-            let reach = |id| {
-                voters
-                    .iter()
-                    .filter(|other| works(**other) && self.is_linked(id, **other))
-                    .count()
-            };
+            let reach = |id| voters.iter().filter(|other| works(**other) && self.is_linked(id, **other)).count();
             self.truth.ids().filter(|id| works(*id)).map(reach).max().unwrap_or(0)
         };
-        let is_needed = [Line::VotesNeeded, Line::CopiesNeeded]
-            .iter()
-            .any(|line| self.needed_by(*line, all) == needed);
+        let is_needed = [Line::VotesNeeded, Line::CopiesNeeded].iter().any(|line| self.needed_by(*line, all) == needed);
         is_needed && count < needed && all == voters.len() && (best(&always_works)..=best(&works)).contains(&count)
     }
 }

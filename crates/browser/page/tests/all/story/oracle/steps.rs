@@ -119,10 +119,7 @@ impl Oracle<'_> {
                 _ => false,
             },
             (NodeEvent::Sent { summary, .. }, _) => {
-                matches!(
-                    summary,
-                    M::PreVote { .. } | M::PreVoteAnswer { .. } | M::RequestVote { .. } | M::Vote { .. }
-                )
+                matches!(summary, M::PreVote { .. } | M::PreVoteAnswer { .. } | M::RequestVote { .. } | M::Vote { .. })
             }
             _ => false,
         };
@@ -134,11 +131,10 @@ impl Oracle<'_> {
 
     /// Returns the decisions of all nodes in the episode so far.
     fn decisions(&self) -> impl Iterator<Item = (Instant, NodeId, &Event)> {
-        self.events_from(self.began)
-            .filter_map(|(at, id, reported)| match reported {
-                NodeEvent::Raft(event) if *at <= self.at => Some((*at, *id, event)),
-                _ => None,
-            })
+        self.events_from(self.began).filter_map(|(at, id, reported)| match reported {
+            NodeEvent::Raft(event) if *at <= self.at => Some((*at, *id, event)),
+            _ => None,
+        })
     }
 
     /// Reports whether the steps of a node at this instant have together made this change.

@@ -34,11 +34,7 @@ impl Draft {
             code: Vec::new(),
             switch: None,
         };
-        Draft {
-            rule,
-            id: core.view().id,
-            sender: core.view().id,
-        }
+        Draft { rule, id: core.view().id, sender: core.view().id }
     }
 
     /// Names the node from which the values of the message come.
@@ -54,13 +50,7 @@ impl Draft {
     /// Adds a condition, with its words if it holds and if it does not.
     pub(super) fn check(mut self, holds: bool, [yes, no]: [&str; 2], values: String) -> Draft {
         let text = if holds { yes } else { no }.to_owned();
-        self.rule.checks.push(Check {
-            holds,
-            text,
-            values,
-            cells: Vec::new(),
-            question: String::new(),
-        });
+        self.rule.checks.push(Check { holds, text, values, cells: Vec::new(), question: String::new() });
         self
     }
 
@@ -72,9 +62,7 @@ impl Draft {
     /// Names the entries that the last condition is about.
     pub(super) fn about(mut self, cells: impl IntoIterator<Item = LogCell>) -> Draft {
         if let Some(check) = self.rule.checks.last_mut() {
-            check
-                .cells
-                .extend(cells.into_iter().filter(|(_, index)| *index > LogIndex::ZERO));
+            check.cells.extend(cells.into_iter().filter(|(_, index)| *index > LogIndex::ZERO));
         }
         self
     }
@@ -100,10 +88,7 @@ impl Draft {
         let values = compared(("term", theirs.0), ("currentTerm", ours.0));
         self.check(
             theirs >= ours,
-            [
-                "The sender’s term is at least as high as its own.",
-                "The sender’s term is older than its own.",
-            ],
+            ["The sender’s term is at least as high as its own.", "The sender’s term is older than its own."],
             values,
         )
         .explained_by(Topic::Term)
@@ -115,10 +100,7 @@ impl Draft {
         if !core.edits().is_empty() {
             let counted = Threshold::on(line, core).count(core.view().configuration, &|id| nodes.contains(&id));
             let tally = counted.weakest();
-            let words = [
-                "It counts as many nodes as it needs.",
-                "It counts fewer nodes than it needs.",
-            ];
+            let words = ["It counts as many nodes as it needs.", "It counts fewer nodes than it needs."];
             return (self.check(tally.is_enough(), words, against(tally.count, tally.needed))).edited(
                 core,
                 line,
@@ -135,19 +117,9 @@ impl Draft {
                 let draft = with(
                     self,
                     counted.voters,
-                    [
-                        "A majority of the old voters agrees.",
-                        "Too few of the old voters agree.",
-                    ],
+                    ["A majority of the old voters agrees.", "Too few of the old voters agree."],
                 );
-                with(
-                    draft,
-                    new,
-                    [
-                        "A majority of the new voters agrees.",
-                        "Too few of the new voters agree.",
-                    ],
-                )
+                with(draft, new, ["A majority of the new voters agrees.", "Too few of the new voters agree."])
             }
         }
     }
@@ -163,20 +135,13 @@ impl Draft {
             }
         };
         let values = values.iter().map(with_question).collect();
-        self.rule.code.push(Code {
-            name: name.to_owned(),
-            values,
-        });
+        self.rule.code.push(Code { name: name.to_owned(), values });
         self
     }
 
     /// Adds a line of Raft with the values of its arguments, unless the core decides it otherwise.
     pub(super) fn line(self, core: &Core, line: Line, values: &[(&str, &dyn Display)]) -> Draft {
-        if core.follows(line) {
-            self.code(line.name(), values)
-        } else {
-            self
-        }
+        if core.follows(line) { self.code(line.name(), values) } else { self }
     }
 
     /// Adds the edit of a line with the values of all its arguments, if the core has one.

@@ -18,56 +18,37 @@ pub(super) fn timeout(step: &Transition, timeout: Duration) -> RuleUse {
     let draft = if step.is_by_hand {
         draft.fact("Its timer was fired by hand.", String::new())
     } else {
-        let is_usual = [Line::RestartsTimer, Line::ObeysLeader]
-            .iter()
-            .all(|line| step.before.edits().of(*line).is_none());
-        let fact = if is_usual {
-            "It has heard no leader and given no vote."
-        } else {
-            "Nothing has restarted its timer."
-        };
+        let is_usual =
+            [Line::RestartsTimer, Line::ObeysLeader].iter().all(|line| step.before.edits().of(*line).is_none());
+        let fact =
+            if is_usual { "It has heard no leader and given no vote." } else { "Nothing has restarted its timer." };
         draft.fact(fact, timeout.clone()).explained_by(Topic::Timer)
     };
     let asks_first = step.before.options().features.pre_vote;
     draft
-        .code(
-            "follower-timeout",
-            &[
-                ("self.timer.timeout", &timeout),
-                ("self.options.features.pre_vote", &asks_first),
-            ],
-        )
+        .code("follower-timeout", &[("self.timer.timeout", &timeout), ("self.options.features.pre_vote", &asks_first)])
         .done()
 }
 
 pub(super) fn pre_candidate(step: &Transition) -> RuleUse {
     let (id, view) = (step.id(), step.before.view());
     let last_term = term_at(&step.before, view.last_index()).unwrap_or_default();
-    Draft::new(
-        &step.before,
-        format!("{id} asks for pre-votes, and keeps its term."),
-        PRE_VOTE,
-        Source::PreVote,
-    )
-    .code(
-        "pre-vote-ask",
-        &[
-            ("term", &view.term.0),
-            ("self.log.last_index()", &view.last_index()),
-            ("self.log.last_term()", &last_term.0),
-        ],
-    )
-    .switch(Rule::PreVoteKeepsTerm)
-    .done()
+    Draft::new(&step.before, format!("{id} asks for pre-votes, and keeps its term."), PRE_VOTE, Source::PreVote)
+        .code(
+            "pre-vote-ask",
+            &[
+                ("term", &view.term.0),
+                ("self.log.last_index()", &view.last_index()),
+                ("self.log.last_term()", &last_term.0),
+            ],
+        )
+        .switch(Rule::PreVoteKeepsTerm)
+        .done()
 }
 
 pub(super) fn pre_vote_count(step: &Transition, votes: u8, needed: u8) -> RuleUse {
     let (id, stands) = (step.id(), step.after.view().term > step.before.view().term);
-    let outcome = if stands {
-        format!("{id} wins the pre-vote.")
-    } else {
-        format!("{id} waits for more pre-votes.")
-    };
+    let outcome = if stands { format!("{id} wins the pre-vote.") } else { format!("{id} waits for more pre-votes.") };
     let mut draft = Draft::new(&step.before, outcome, PRE_VOTE, Source::PreVote)
         .refusal(!stands)
         .check(
@@ -79,29 +60,18 @@ pub(super) fn pre_vote_count(step: &Transition, votes: u8, needed: u8) -> RuleUs
     if step.before.view().is_rejoining {
         draft = without_disk(draft);
     }
-    draft
-        .code("pre-vote-count", &[("tally.is_enough()", &(votes >= needed))])
-        .done()
+    draft.code("pre-vote-count", &[("tally.is_enough()", &(votes >= needed))]).done()
 }
 
 pub(super) fn candidate(step: &Transition, term: Term) -> RuleUse {
     let id = step.id();
     let rule = "A candidate enters the next term, in which all votes are free again. It votes for itself, and asks all others.";
-    Draft::new(
-        &step.before,
-        format!("{id} starts term {} and asks for votes.", term.0),
-        rule,
-        Source::RequestVote,
-    )
-    .code(
-        "candidate-start",
-        &[
-            ("term", &term.0),
-            ("self.hard_state.term", &step.before.view().term.0),
-            ("self.config.id", &id.0),
-        ],
-    )
-    .done()
+    Draft::new(&step.before, format!("{id} starts term {} and asks for votes.", term.0), rule, Source::RequestVote)
+        .code(
+            "candidate-start",
+            &[("term", &term.0), ("self.hard_state.term", &step.before.view().term.0), ("self.config.id", &id.0)],
+        )
+        .done()
 }
 
 /// Returns the rule for the answer to a request for a vote or a pre-vote.
@@ -121,10 +91,9 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
     let (rule, source) = match refusal {
         Some(VoteRefusal::Rejoining) => (super::others::REJOIN, Source::FtQueue),
         _ if is_pre_vote => (PRE_VOTE, Source::PreVote),
-        Some(VoteRefusal::HearsLeader { .. }) => (
-            "A node that has just heard from its leader sees no need for an election.",
-            Source::Members,
-        ),
+        Some(VoteRefusal::HearsLeader { .. }) => {
+            ("A node that has just heard from its leader sees no need for an election.", Source::Members)
+        }
         _ => (
             "A node has one vote in each term, and gives it only to a candidate whose log is at least as new as its own. So a leader has every entry that was committed in an earlier term.",
             Source::Votes,
@@ -135,16 +104,9 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
         .refusal(refusal.is_some())
         .check_term(term, view.term);
     if term < view.term {
-        let (name, ours) = if is_pre_vote {
-            ("pre-vote-answer", "ours")
-        } else {
-            ("vote-stale", "self.hard_state.term")
-        };
-        return Some(
-            draft
-                .code(name, &[("request.term", &term.0), (ours, &view.term.0)])
-                .done(),
-        );
+        let (name, ours) =
+            if is_pre_vote { ("pre-vote-answer", "ours") } else { ("vote-stale", "self.hard_state.term") };
+        return Some(draft.code(name, &[("request.term", &term.0), (ours, &view.term.0)]).done());
     }
     let hears = ["It hears no leader.", "It leads, or has just heard from the leader."];
     if let Some(VoteRefusal::HearsLeader { leader }) = refusal {
@@ -153,15 +115,8 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
         } else {
             ("vote-led", "self.protected_leader()")
         };
-        let draft = draft
-            .check(false, hears, format!("leaderId {}", leader.0))
-            .explained_by(|_| Topic::Leads(leader));
-        return Some(
-            draft
-                .code(name, &[(call, &optional(Some(leader)))])
-                .switch(Rule::NoVoteWhileLed)
-                .done(),
-        );
+        let draft = draft.check(false, hears, format!("leaderId {}", leader.0)).explained_by(|_| Topic::Leads(leader));
+        return Some(draft.code(name, &[(call, &optional(Some(leader)))]).switch(Rule::NoVoteWhileLed).done());
     }
     // A newer term frees the vote.
     let forgets = step.before.edits().decide(Line::ForgetsVote, &[term.0, view.term.0]) != 0;
@@ -179,38 +134,23 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
                 values,
             )
             .explained_by(Topic::Vote)
-            .edited(
-                &step.before,
-                Line::IsVoteFree,
-                &[given.is_some().into(), (given == Some(*candidate)).into()],
-            )
+            .edited(&step.before, Line::IsVoteFree, &[given.is_some().into(), (given == Some(*candidate)).into()])
     };
     Some(
         match refusal {
             Some(VoteRefusal::AlreadyVoted { .. }) => draft
-                .code(
-                    "vote-once",
-                    &[
-                        ("self.hard_state.voted_for", &optional(given)),
-                        ("candidate", &candidate.0),
-                    ],
-                )
+                .code("vote-once", &[("self.hard_state.voted_for", &optional(given)), ("candidate", &candidate.0)])
                 .line(
                     &step.before,
                     Line::IsVoteFree,
-                    &[
-                        ("has_voted", &given.is_some()),
-                        ("voted_for_them", &(given == Some(*candidate))),
-                    ],
+                    &[("has_voted", &given.is_some()), ("voted_for_them", &(given == Some(*candidate)))],
                 )
                 .switch(Rule::VoteOnce),
             Some(VoteRefusal::Leading) => draft
                 .code("vote-leading", &[("self.role", &format!("{:?}", view.role))])
                 .switch(Rule::LeaderKeepsItsVote),
-            Some(VoteRefusal::Rejoining) => without_disk(draft).code(
-                "vote-rejoining",
-                &[("their_last_term", &theirs.0.0), ("their_last_index", &theirs.1)],
-            ),
+            Some(VoteRefusal::Rejoining) => without_disk(draft)
+                .code("vote-rejoining", &[("their_last_term", &theirs.0.0), ("their_last_index", &theirs.1)]),
             _ => compare_logs(draft, step, *candidate, theirs),
         }
         .done(),
@@ -218,11 +158,7 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
 }
 
 fn without_disk(draft: Draft) -> Draft {
-    draft.check(
-        false,
-        ["", "It may have lost its disk, and has not caught up."],
-        String::new(),
-    )
+    draft.check(false, ["", "It may have lost its disk, and has not caught up."], String::new())
 }
 
 fn compare_logs(draft: Draft, step: &Transition, candidate: NodeId, theirs: (Term, LogIndex)) -> Draft {
@@ -237,21 +173,10 @@ fn compare_logs(draft: Draft, step: &Transition, candidate: NodeId, theirs: (Ter
         compared(("lastLogTerm", theirs.0.0), (&term_name(last), ours.0.0))
     };
     let draft = draft
-        .check(
-            theirs >= ours,
-            [
-                "The candidate’s log is at least as new.",
-                "The candidate’s log is older.",
-            ],
-            values,
-        )
+        .check(theirs >= ours, ["The candidate’s log is at least as new.", "The candidate’s log is older."], values)
         .explained_by_entry(last)
         .about([(candidate, theirs.1), (view.id, ours.1)])
-        .edited(
-            &step.before,
-            Line::IsUpToDate,
-            &[theirs.0.0, theirs.1.0, ours.0.0, ours.1.0],
-        )
+        .edited(&step.before, Line::IsUpToDate, &[theirs.0.0, theirs.1.0, ours.0.0, ours.1.0])
         .switch(Rule::CompareLogsBeforeVoting);
     let at_caller: [(&str, &dyn Display); 4] = [
         ("their_last_term", &theirs.0.0),
@@ -270,11 +195,7 @@ fn compare_logs(draft: Draft, step: &Transition, candidate: NodeId, theirs: (Ter
 pub(super) fn count(step: &Transition) -> RuleUse {
     let (id, view) = (step.id(), step.after.view());
     let wins = view.role == Role::Leader;
-    let outcome = if wins {
-        format!("{id} becomes leader.")
-    } else {
-        format!("{id} waits for more votes.")
-    };
+    let outcome = if wins { format!("{id} becomes leader.") } else { format!("{id} waits for more votes.") };
     let rule = "A candidate needs the votes of more than half of all voters. Any two majorities share a node, so a term has at most one leader.";
     Draft::new(&step.before, outcome, rule, Source::RequestVote)
         .refusal(!wins)
@@ -286,11 +207,7 @@ pub(super) fn count(step: &Transition) -> RuleUse {
         )
         .explained_by(Topic::Leads)
         .code("vote-count", &[("tally.is_enough()", &wins)])
-        .line(
-            &step.before,
-            Line::VotesNeeded,
-            &[("voters", &step.before.view().configuration.voters().count())],
-        )
+        .line(&step.before, Line::VotesNeeded, &[("voters", &step.before.view().configuration.voters().count())])
         .switch(Rule::FullMajority)
         .done()
 }
@@ -312,10 +229,7 @@ pub(super) fn newer_term(step: &Transition, term: Term) -> RuleUse {
             compared(("term", theirs.0), ("currentTerm", ours.0)),
         )
         .explained_by(Topic::Term)
-        .code(
-            "higher-term",
-            &[("message.term()", &theirs.0), ("self.hard_state.term", &ours.0)],
-        )
+        .code("higher-term", &[("message.term()", &theirs.0), ("self.hard_state.term", &ours.0)])
         .edited(&step.before, Line::StepsDown, &[theirs.0, ours.0])
         .edited(&step.before, Line::ForgetsVote, &[theirs.0, ours.0])
         .switch(Rule::NewerTermStepsDown)
@@ -326,14 +240,9 @@ pub(super) fn follow(step: &Transition, leader: NodeId) -> RuleUse {
     let (id, view, term) = (step.id(), step.before.view(), step.after.view().term);
     let known = view.leader.filter(|_| view.term == term);
     let rule = "Only the winner of a term sends entries and heartbeats. A node that gets one follows the sender, and a candidate gives up.";
-    Draft::new(
-        &step.before,
-        format!("{id} follows {leader}."),
-        rule,
-        Source::RequestVote,
-    )
-    .sent_by(leader)
-    .check_term(term, view.term)
-    .code("follow", &[("self.leader", &optional(known)), ("leader", &leader.0)])
-    .done()
+    Draft::new(&step.before, format!("{id} follows {leader}."), rule, Source::RequestVote)
+        .sent_by(leader)
+        .check_term(term, view.term)
+        .code("follow", &[("self.leader", &optional(known)), ("leader", &leader.0)])
+        .done()
 }

@@ -22,20 +22,15 @@ pub(in crate::why::cards) fn start(core: &Core) -> RuleUse {
     } else {
         "The term is on the disk, but no vote is."
     };
-    Draft::new(
-        core,
-        format!("{id} keeps only what is on its disk."),
-        rule,
-        Source::AppendEntries,
-    )
-    .fact(stored, format!("currentTerm {}", view.term.0))
-    .explained_by(Topic::Term)
-    .fact("The log is on the disk.", format!("log.length {}", view.last_index()))
-    .explained_by_entry(view.last_index())
-    .about([(id, view.last_index())])
-    .code("start", &[("snapshot_index", &base)])
-    .switch(Rule::WaitForFsync)
-    .done()
+    Draft::new(core, format!("{id} keeps only what is on its disk."), rule, Source::AppendEntries)
+        .fact(stored, format!("currentTerm {}", view.term.0))
+        .explained_by(Topic::Term)
+        .fact("The log is on the disk.", format!("log.length {}", view.last_index()))
+        .explained_by_entry(view.last_index())
+        .about([(id, view.last_index())])
+        .code("start", &[("snapshot_index", &base)])
+        .switch(Rule::WaitForFsync)
+        .done()
 }
 
 /// Returns how many of so many voters a decision needs.
@@ -58,14 +53,9 @@ pub(in crate::why::cards) fn majority(core: &Core, voters: usize) -> RuleUse {
 /// Returns how an edit decides with these arguments.
 pub(in crate::why::cards) fn decision(core: &Core, edit: &Edit, arguments: &[u64]) -> RuleUse {
     let (id, line) = (core.view().id, edit.line());
-    Draft::new(
-        core,
-        format!("{id} follows the edited line."),
-        line.reason(),
-        line.source(),
-    )
-    .edited(core, line, arguments)
-    .done()
+    Draft::new(core, format!("{id} follows the edited line."), line.reason(), line.source())
+        .edited(core, line, arguments)
+        .done()
 }
 
 /// Returns why a leader has every committed entry.
@@ -83,11 +73,7 @@ pub(in crate::why::cards) fn incomplete_log(core: &Core) -> RuleUse {
 fn completeness(core: &Core, outcome: String) -> RuleUse {
     let rule = "A commit needs a majority, and so does the election of any later term. These two share a node. It has the entry, and refuses a candidate with an older log.";
     Draft::new(core, outcome, rule, Source::Safety)
-        .line(
-            core,
-            Line::VotesNeeded,
-            &[("voters", &core.view().configuration.voters().count())],
-        )
+        .line(core, Line::VotesNeeded, &[("voters", &core.view().configuration.voters().count())])
         .switch(Rule::CompareLogsBeforeVoting)
         .done()
 }
@@ -124,32 +110,22 @@ pub(in crate::why::cards) fn protection(core: &Core, leader: NodeId, index: LogI
 pub(in crate::why::cards) fn redirect(core: &Core, leader: NodeId) -> RuleUse {
     let node = core.view().id;
     let rule = "Only the leader takes requests. Any other node names the leader that it knows.";
-    Draft::new(
-        core,
-        format!("{node} sends the client to {leader}."),
-        rule,
-        Source::Clients,
-    )
-    .code("redirect", &[("self.leader", &optional(Some(leader)))])
-    .done()
+    Draft::new(core, format!("{node} sends the client to {leader}."), rule, Source::Clients)
+        .code("redirect", &[("self.leader", &optional(Some(leader)))])
+        .done()
 }
 
 /// Returns why the second of two entries with the same write changes nothing.
 pub(in crate::why::cards) fn repeat(core: &Core, sequence: Sequence, [first, index]: [LogIndex; 2]) -> RuleUse {
     let id = core.view().id;
     let rule = "A client numbers its writes. The queues remember the last number and its answer, so a write that comes again counts once.";
-    Draft::new(
-        core,
-        format!("Entry {index} repeats entry {first}, and changes nothing."),
-        rule,
-        Source::Clients,
-    )
-    .fact("Both entries have the same client and number.", sequence.0.to_string())
-    .explained_by_entry(index)
-    .about([(id, first), (id, index)])
-    .code("repeat", &[("sequence", &sequence.0)])
-    .switch(Rule::DeduplicateInMachine)
-    .done()
+    Draft::new(core, format!("Entry {index} repeats entry {first}, and changes nothing."), rule, Source::Clients)
+        .fact("Both entries have the same client and number.", sequence.0.to_string())
+        .explained_by_entry(index)
+        .about([(id, first), (id, index)])
+        .code("repeat", &[("sequence", &sequence.0)])
+        .switch(Rule::DeduplicateInMachine)
+        .done()
 }
 
 pub(super) fn read(step: &Transition, round: ReadRound) -> RuleUse {
@@ -157,15 +133,9 @@ pub(super) fn read(step: &Transition, round: ReadRound) -> RuleUse {
     let rule = "A leader may have been replaced without knowing it. So before it answers a read, a majority must answer a new round of heartbeats.";
     // Almost any missing rule can mislead it: a miscounted round, an old one, or a second leader of its term.
     let (outcome, finding) = if step.before.is_raft() {
-        (
-            format!("{id} knows that it still led when the read arrived."),
-            "A majority has answered this round.",
-        )
+        (format!("{id} knows that it still led when the read arrived."), "A majority has answered this round.")
     } else {
-        (
-            format!("{id} believes that it still leads."),
-            "It counts this round as answered.",
-        )
+        (format!("{id} believes that it still leads."), "It counts this round as answered.")
     };
     Draft::new(&step.before, outcome, rule, Source::Clients)
         .fact(finding, format!("readRound {}", round.0))
@@ -196,10 +166,7 @@ pub(super) fn snapshot(step: &Transition, index: LogIndex, term: Term) -> RuleUs
     Draft::new(&step.before, outcome, rule, Source::InstallSnapshot)
         .check(
             !has_last_entry,
-            [
-                "It lacks the snapshot’s last entry.",
-                "It has the snapshot’s last entry.",
-            ],
+            ["It lacks the snapshot’s last entry.", "It has the snapshot’s last entry."],
             compared(("lastIncludedIndex", index.0), ("log.length", last.0)),
         )
         .explained_by_entry(index)
@@ -219,10 +186,7 @@ pub(super) fn no_contact(step: &Transition, silence: Duration) -> RuleUse {
             "check-quorum",
             &[
                 ("silence", &silence),
-                (
-                    "self.options.features.check_quorum",
-                    &step.before.options().features.check_quorum,
-                ),
+                ("self.options.features.check_quorum", &step.before.options().features.check_quorum),
             ],
         )
         .done()
@@ -238,36 +202,16 @@ pub(in crate::why::cards) fn stretch(core: &Core) -> RuleUse {
 
 pub(super) fn transfer(step: &Transition, to: NodeId) -> RuleUse {
     let from = step.id();
-    Draft::new(
-        &step.before,
-        format!("{from} asks {to} to take over as leader."),
-        TRANSFER,
-        Source::Transfer,
-    )
-    .code(
-        "transfer",
-        &[
-            ("attempt.to", &to.0),
-            ("self.log.last_index()", &step.after.view().last_index()),
-        ],
-    )
-    .switch(Rule::TransferHasDeadline)
-    .done()
+    Draft::new(&step.before, format!("{from} asks {to} to take over as leader."), TRANSFER, Source::Transfer)
+        .code("transfer", &[("attempt.to", &to.0), ("self.log.last_index()", &step.after.view().last_index())])
+        .switch(Rule::TransferHasDeadline)
+        .done()
 }
 
 pub(super) fn failed_transfer(step: &Transition, refusal: Refusal) -> RuleUse {
     let node = step.id();
-    let draft = Draft::new(
-        &step.before,
-        format!("{node} cannot hand over the lead."),
-        TRANSFER,
-        Source::Transfer,
-    );
-    let name = if matches!(refusal, Refusal::TransferFailed(_)) {
-        "transfer-end"
-    } else {
-        "transfer-refusal"
-    };
+    let draft = Draft::new(&step.before, format!("{node} cannot hand over the lead."), TRANSFER, Source::Transfer);
+    let name = if matches!(refusal, Refusal::TransferFailed(_)) { "transfer-end" } else { "transfer-refusal" };
     refused(draft, name, refusal)
 }
 
@@ -275,12 +219,7 @@ pub(super) fn refused_change(step: &Transition, refusal: Refusal) -> RuleUse {
     let node = step.id();
     let rule = "A leader checks a change of the members before it writes it into its log.";
     refused(
-        Draft::new(
-            &step.before,
-            format!("{node} refuses to change the members."),
-            rule,
-            Source::FtQueue,
-        ),
+        Draft::new(&step.before, format!("{node} refuses to change the members."), rule, Source::FtQueue),
         "change-refusal",
         refusal,
     )
@@ -298,28 +237,18 @@ pub(in crate::why::cards) fn members(core: &Core) -> RuleUse {
     let view = core.view();
     let (id, index) = (view.id, view.configuration_index);
     let rule = "The members are an entry of the log. New ones first catch up. Then old and new voters decide together, and at last only the new ones.";
-    Draft::new(
-        core,
-        format!("{id} uses the members of entry {index}."),
-        rule,
-        Source::Members,
-    )
-    .fact(&view.configuration.to_string(), String::new())
-    .about([(id, index)])
-    .code("members", &[("index", &index)])
-    .switch(Rule::CommitByBothMajorities)
-    .done()
+    Draft::new(core, format!("{id} uses the members of entry {index}."), rule, Source::Members)
+        .fact(&view.configuration.to_string(), String::new())
+        .about([(id, index)])
+        .code("members", &[("index", &index)])
+        .switch(Rule::CommitByBothMajorities)
+        .done()
 }
 
 pub(in crate::why::cards) fn rejoin(core: &Core) -> RuleUse {
     let node = core.view().id;
-    Draft::new(
-        core,
-        format!("Until it has caught up, {node} is only a learner."),
-        REJOIN,
-        Source::FtQueue,
-    )
-    .code("vote-rejoining", &[])
-    .switch(Rule::CatchUpAfterWipe)
-    .done()
+    Draft::new(core, format!("Until it has caught up, {node} is only a learner."), REJOIN, Source::FtQueue)
+        .code("vote-rejoining", &[])
+        .switch(Rule::CatchUpAfterWipe)
+        .done()
 }

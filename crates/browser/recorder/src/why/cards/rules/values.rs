@@ -67,7 +67,5 @@ pub(super) fn topic_of(
 
 /// Reports whether an expression reads the state that the node had before the step. Any other is a value of the message, or a result.
 pub(super) fn is_found(expression: &str) -> bool {
-    ["self.", "our", "progress.", "known"]
-        .iter()
-        .any(|start| expression.starts_with(start))
+    ["self.", "our", "progress.", "known"].iter().any(|start| expression.starts_with(start))
 }

@@ -39,10 +39,7 @@ struct Known {
 
 impl Default for Known {
     fn default() -> Known {
-        Known {
-            after: Bound { at: ALWAYS, by: None },
-            before: Bound { at: NEVER, by: None },
-        }
+        Known { after: Bound { at: ALWAYS, by: None }, before: Bound { at: NEVER, by: None } }
     }
 }
 
@@ -177,10 +174,7 @@ impl Directory {
         let mut floors = BTreeMap::new();
         let mut chain: Vec<(Bound, Bound)> = Vec::new();
         for qid in (before.queues + 1..=last).map(QueueId) {
-            let Known {
-                mut after,
-                before: found,
-            } = self.queues.remove(&qid).unwrap_or_default();
+            let Known { mut after, before: found } = self.queues.remove(&qid).unwrap_or_default();
             let label = self.label_of.get(&qid).map(|(label, _)| *label);
             if let Some(bound) = label.and_then(|label| self.labels.get(&label)).map(|known| known.after)
                 && let Some(by) = bound.by
@@ -221,9 +215,7 @@ impl Directory {
             }
         }
         if self.is_full {
-            return Err(Decision::Open(
-                "the maximum number of queues was reached, which depends on all calls",
-            ));
+            return Err(Decision::Open("the maximum number of queues was reached, which depends on all calls"));
         }
         Ok(floors)
     }

@@ -61,17 +61,9 @@ pub(super) fn decide(ops: &[Op]) -> Decision {
     let gaps: Vec<Gap> = ops
         .iter()
         .filter(|op| op.kind == Kind::Empty)
-        .map(|op| Gap {
-            from: op.from,
-            to: op.to,
-            call: op.call,
-        })
+        .map(|op| Gap { from: op.from, to: op.to, call: op.call })
         .collect();
-    let mut lost_pops: Vec<i64> = ops
-        .iter()
-        .filter(|op| op.kind == Kind::Pop(None))
-        .map(|op| op.from)
-        .collect();
+    let mut lost_pops: Vec<i64> = ops.iter().filter(|op| op.kind == Kind::Pop(None)).map(|op| op.from).collect();
     let Some(witness) = broken(&items, &gaps) else {
         return sizes(&items, ops, &lost_pops);
     };
@@ -147,9 +139,7 @@ fn items(ops: &[Op]) -> Result<Vec<Item>, Decision> {
     }
     for item in &mut items {
         if item.seen_by < item.pushed_after {
-            return Err(Decision::Broken(
-                [item.first, item.push].into_iter().flatten().collect(),
-            ));
+            return Err(Decision::Broken([item.first, item.push].into_iter().flatten().collect()));
         }
         item.pushed_before = item.pushed_before.min(item.seen_by);
         item.top_after = item.top_after.max(item.pushed_after);
@@ -162,17 +152,12 @@ fn items(ops: &[Op]) -> Result<Vec<Item>, Decision> {
 
 /// Returns calls that no order explains, if there are any.
 fn broken(items: &[Item], gaps: &[Gap]) -> Option<Vec<usize>> {
-    out_of_turn(items)
-        .or_else(|| both_in_front(items))
-        .or_else(|| never_empty(items, gaps))
+    out_of_turn(items).or_else(|| both_in_front(items)).or_else(|| never_empty(items, gaps))
 }
 
 fn calls_of(items: &[Item]) -> Vec<usize> {
-    let mut calls: Vec<usize> = items
-        .iter()
-        .flat_map(|item| [item.push, item.first, item.last, item.top])
-        .flatten()
-        .collect();
+    let mut calls: Vec<usize> =
+        items.iter().flat_map(|item| [item.push, item.first, item.last, item.top]).flatten().collect();
     calls.sort_unstable();
     calls.dedup();
     calls
@@ -189,9 +174,7 @@ fn out_of_turn(items: &[Item]) -> Option<Vec<usize>> {
     let mut first: Option<[&Item; 2]> = None;
     for item in by_begin {
         while let Some(pushed) = earlier.next_if(|earlier| earlier.pushed_before < item.pushed_after) {
-            stays = stays
-                .filter(|stays| stays.left_after >= pushed.left_after)
-                .or(Some(pushed));
+            stays = stays.filter(|stays| stays.left_after >= pushed.left_after).or(Some(pushed));
         }
         if let Some(stays) = stays
             && item.seen_by < stays.left_after
@@ -240,10 +223,7 @@ fn never_empty(items: &[Item], gaps: &[Gap]) -> Option<Vec<usize>> {
     if gaps.is_empty() {
         return None;
     }
-    let mut there: Vec<&Item> = items
-        .iter()
-        .filter(|item| item.pushed_before < item.left_after)
-        .collect();
+    let mut there: Vec<&Item> = items.iter().filter(|item| item.pushed_before < item.left_after).collect();
     there.sort_unstable_by_key(|item| item.pushed_before);
     let mut full: Vec<(i64, i64)> = Vec::new();
     for item in &there {
@@ -260,9 +240,7 @@ fn never_empty(items: &[Item], gaps: &[Gap]) -> Option<Vec<usize>> {
             let (mut at, mut next, mut best) = (gap.from, 0, None::<&Item>);
             while at < gap.to && calls.len() < 3 * COVER_SHOWN_MAX {
                 while next < there.len() && there[next].pushed_before <= at {
-                    best = best
-                        .filter(|best| best.left_after >= there[next].left_after)
-                        .or(Some(there[next]));
+                    best = best.filter(|best| best.left_after >= there[next].left_after).or(Some(there[next]));
                     next += 1;
                 }
                 let Some(item) = best.filter(|best| best.left_after > at) else {
@@ -368,9 +346,7 @@ fn sizes(items: &[Item], ops: &[Op], lost_pops: &[i64]) -> Decision {
             changes.push((item.left_after, 0, -1));
         }
     }
-    let unseen = ops
-        .iter()
-        .filter(|op| matches!(op.kind, Kind::Push(_)) && op.to == NEVER);
+    let unseen = ops.iter().filter(|op| matches!(op.kind, Kind::Push(_)) && op.to == NEVER);
     changes.extend(unseen.map(|op| (op.from, 1, 0)));
     changes.extend(lost_pops.iter().map(|from| (*from, 0, -1)));
     changes.sort_unstable();

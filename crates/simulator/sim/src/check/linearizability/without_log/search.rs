@@ -86,9 +86,7 @@ pub(super) fn smallest(ops: &[Op]) -> Vec<usize> {
     let mut returns: Vec<i64> = ops.iter().map(|op| op.to).filter(|to| *to != NEVER).collect();
     returns.sort_unstable();
     let fails = |order: i64| has_order(&until(order)) == Some(false);
-    let last = returns
-        .partition_point(|order| !fails(*order))
-        .min(returns.len().saturating_sub(1));
+    let last = returns.partition_point(|order| !fails(*order)).min(returns.len().saturating_sub(1));
     let order = returns.get(last).copied().unwrap_or(0);
     let since = ops.iter().find(|op| op.to == order).map_or(0, |op| op.from);
     let begun: Vec<Op> = ops.iter().filter(|op| op.from <= order).copied().collect();
@@ -137,10 +135,7 @@ impl CallList {
         CallList {
             what: what.collect(),
             next: (1..=count).collect(),
-            before: (0..count)
-                .map(|position| position.saturating_sub(1))
-                .chain([count - 1])
-                .collect(),
+            before: (0..count).map(|position| position.saturating_sub(1)).chain([count - 1]).collect(),
             positions,
         }
     }
