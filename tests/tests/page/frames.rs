@@ -26,8 +26,7 @@ fn a_frame_with_the_smallest_sandbox_searches_and_leaves_the_history_alone() {
             page.click("[data-do=now]");
             says(page, ".mode", "Live");
             page.click("[aria-controls=future]");
-            page.click("[data-do='search future']");
-            page.find(".future-result");
+            page.find(".what-if-offers");
             page.click(".whole-page");
             says(page, ".notices", "may not open a tab");
             presses(page, "make svg");

@@ -1,4 +1,4 @@
-//! Searches of the page: futures, the moment of a decision, and all states. Their Workers end with them.
+//! Searches of the page: the moment of a decision, and the verdict on a change. Their Workers end with them.
 
 use tests::{Page, drive, wait_until};
 
@@ -6,10 +6,8 @@ use crate::learning::says;
 use crate::rules::unfold;
 use crate::time::{now_us, past, recorded_leader};
 
-const SEARCH: &str = "[data-do='search future']";
 const DECIDE: &str = "[data-do=decide]";
 const RESULT: &str = ".decision-result";
-const FUTURE_SECONDS_MAX: f64 = 60.0;
 const DECISION_SECONDS_MAX: f64 = 120.0;
 
 /// Crashes the leader, and waits until the tab offers the election of its successor.
@@ -35,39 +33,6 @@ fn watch_workers(page: &Page) {
 
 fn workers(page: &Page) -> u64 {
     page.eval("return searching.size").as_u64().unwrap()
-}
-
-#[test]
-fn a_future_is_found_and_opened_and_a_hopeless_search_is_cancelled() {
-    drive("?nodes=3", |page| {
-        page.leader_within(5.0);
-        page.value_of("create_queue 7");
-        watch_workers(page);
-        page.click("[aria-controls=future]");
-        page.click(SEARCH);
-        page.shows_within(FUTURE_SECONDS_MAX, "#future", "Found, with");
-        assert_eq!(workers(page), 0);
-        page.click("[data-do='open future']");
-        wait_until(20.0, "the branch", || !past(page).is_null());
-        page.click(SEARCH);
-        page.shows_within(FUTURE_SECONDS_MAX, "#future", "True already");
-
-        page.type_into("#future input", " happily");
-        page.click(SEARCH);
-        page.shows_within(FUTURE_SECONDS_MAX, "#future-refusal", "“happily”");
-
-        page.click("#future option[value='a guarantee is violated']");
-        page.click("#future option[value='30']");
-        page.click(SEARCH);
-        page.shows_within(FUTURE_SECONDS_MAX, "#future", "futures tried");
-        assert_ne!(workers(page), 0);
-        page.click(SEARCH);
-        page.shows_within(FUTURE_SECONDS_MAX, ".future-asked", "Cancelled after");
-        assert_eq!(workers(page), 0);
-
-        page.click(".future-asked button:last-of-type");
-        page.shows_within(FUTURE_SECONDS_MAX, "#future", "Open as a branch");
-    });
 }
 
 #[test]
@@ -97,19 +62,10 @@ fn the_curve_of_an_election_has_a_rise_and_can_be_cancelled() {
 }
 
 #[test]
-fn a_switch_opens_its_run_or_is_stopped_and_a_goal_is_impossible_within_bounds() {
+fn a_switch_opens_its_run_or_is_stopped() {
     drive("?nodes=1", |page| {
         page.leader_within(30.0);
         watch_workers(page);
-        page.click("[aria-controls=future]");
-        page.click("#future option[value='a term had two leaders']");
-        page.click(".future-limits option[value='1']");
-        page.click("[data-do='search future']");
-        says(page, ".future-result", "Impossible within these bounds");
-        says(page, ".future-result .search-bounds", "New terms");
-        page.eval("[...document.querySelectorAll('#future button')].find(it => it.textContent == 'Cancel')?.click()");
-        assert_eq!(workers(page), 0);
-
         unfold(page, "retry_index");
         page.click(".rule-chips button");
         page.click("[data-do=find-out]");

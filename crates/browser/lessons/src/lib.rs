@@ -44,4 +44,4 @@ pub use play::{Answers, Asked, Played, PlayedStep, Reply, play};
 pub use sentence::{Condition, Holding, Names};
 pub use stage::{Simulation, Stage, TimedActions};
 pub use still::still_of;
-pub use words::{Input, patterns};
+pub use words::patterns;

@@ -9,7 +9,7 @@ use raft_core::{Duration, Instant, Rule};
 
 use crate::moment::Moment;
 use crate::value::Value;
-use crate::words::{Form, INPUTS, Input, NUMBERED_NODES, PhraseKind, patterns};
+use crate::words::{Form, PhraseKind, patterns};
 
 /// The most words in a sentence. The time to parse one grows with the third power of its length.
 const WORDS_MAX: usize = 40;
@@ -72,23 +72,6 @@ impl Phrase {
             Phrase::Form(_, parts) => parts.iter().any(Phrase::names_rule),
         }
     }
-
-    fn reads(&self, input: Input) -> bool {
-        let Phrase::Form((pattern, _), parts) = self else {
-            return false;
-        };
-        INPUTS.contains(&(*pattern, input)) || parts.iter().any(|part| part.reads(input))
-    }
-
-    fn node_numbers(&self) -> Vec<i64> {
-        let Phrase::Form((pattern, _), parts) = self else {
-            return Vec::new();
-        };
-        match (*pattern, &parts[..]) {
-            (NUMBERED_NODES, [Phrase::Constant(Value::Numbers(numbers))]) => numbers.clone(),
-            _ => parts.iter().flat_map(Phrase::node_numbers).collect(),
-        }
-    }
 }
 
 /// A sentence that is true or false at an instant of a run. With "for 500 ms" at its end, it must stay true that long.
@@ -112,16 +95,6 @@ impl Condition {
         let (_, phrase) = Phrase::parse(sentence, &[PhraseKind::Condition], declared)?;
         let text = text.to_owned();
         Ok(Condition { text, phrase, lasts })
-    }
-
-    /// Reports whether the sentence depends on an input.
-    pub fn reads(&self, input: Input) -> bool {
-        self.phrase.reads(input)
-    }
-
-    /// Returns the numbers by which the sentence names nodes. These nodes need not exist.
-    pub fn node_numbers(&self) -> Vec<i64> {
-        self.phrase.node_numbers()
     }
 
     /// Reports whether the sentence is true at this instant, however long it has been.
@@ -300,23 +273,4 @@ fn is_known(word: &str, declared: &Declared) -> bool {
         || OperationHelp::named(word).is_some()
         || rule(word).is_some()
         || patterns().any(|(_, pattern)| pattern.split(' ').any(|known| stem(known) == stem(word)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_condition_knows_its_inputs_and_its_nodes() {
-        let inputs = [Input::Verdict, Input::EveryInstant, Input::AnsweredWrites];
-        for (text, reads, nodes) in [
-            ("Node 9 leads.", [false, false, false], &[9][..]),
-            ("node 2 times out next and not all guarantees hold", [true, true, false], &[2]),
-            ("an answered push is lost or a node follows nodes 1, 6", [false, false, true], &[1, 6]),
-        ] {
-            let condition: Condition = text.parse().unwrap();
-            assert_eq!(inputs.map(|input| condition.reads(input)), reads, "{text}");
-            assert_eq!(condition.node_numbers(), nodes, "{text}");
-        }
-    }
 }

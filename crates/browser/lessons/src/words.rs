@@ -56,32 +56,6 @@ const PARTS: [(PhraseKind, &str, &[Form]); 16] = [
     (PhraseKind::Rule, "RULE", &[]),
 ];
 
-/// Something that a condition reads, and that is costly to provide in a search.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Input {
-    /// The verdict of the checkers.
-    Verdict,
-    /// The clock, the timers or the messages in flight. A mere heartbeat changes them.
-    EveryInstant,
-    /// The writes that were answered earlier.
-    AnsweredWrites,
-}
-
-/// The patterns whose meanings read an [`Input`].
-pub(crate) const INPUTS: [(&str, Input); 8] = [
-    ("a guarantee is violated", Input::Verdict),
-    ("all guarantees hold", Input::Verdict),
-    ("COUNT MESSAGES is in flight", Input::EveryInstant),
-    ("the timeout of NODES", Input::EveryInstant),
-    ("the elapsed time", Input::EveryInstant),
-    ("times out next", Input::EveryInstant),
-    ("an answered write is lost", Input::AnsweredWrites),
-    ("an answered push is lost", Input::AnsweredWrites),
-];
-
-/// The pattern that names nodes by their numbers.
-pub(crate) const NUMBERED_NODES: &str = "node NUMBERS";
-
 impl PhraseKind {
     /// Returns the part that a word of a pattern stands for.
     pub(crate) fn named(word: &str) -> Option<PhraseKind> {
@@ -99,16 +73,4 @@ impl PhraseKind {
 /// Returns every pattern of the vocabulary, after the name of its kind of phrase.
 pub fn patterns() -> impl Iterator<Item = (&'static str, &'static str)> {
     PARTS.into_iter().flat_map(|(_, name, forms)| forms.iter().map(move |(pattern, _)| (name, *pattern)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_input_belongs_to_a_pattern() {
-        for (pattern, _) in INPUTS {
-            assert!(patterns().any(|(_, known)| known == pattern), "{pattern}");
-        }
-    }
 }

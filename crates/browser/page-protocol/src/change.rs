@@ -129,3 +129,16 @@ impl ChangeOfRaft {
         })
     }
 }
+
+/// A message of the Worker that searches for the verdict on a [`ChangeOfRaft`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum VerdictReport {
+    /// The search goes on.
+    Judging(VerdictProgress),
+    /// It has found a stall, and goes on to look for harm.
+    Stalled(ChangeVerdict),
+    /// It has ended with this verdict.
+    Judged(ChangeVerdict),
+    /// There is no verdict, for this reason.
+    Failed(String),
+}

@@ -143,15 +143,6 @@ pub enum Level {
     StorageAndTime,
 }
 
-/// All lines of one style in the small picture of a run.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Stroke {
-    /// The classes of the style sheet.
-    pub class: String,
-    /// The lines as the data of an SVG path, within 240 × 110.
-    pub path: String,
-}
-
 /// How far a learner has come. The page stores it between visits, so other fields need a new version of that format.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Bookmark {

@@ -23,8 +23,6 @@ pub enum Request {
     RewriteFiles,
     /// Runs the shown branch for two more seconds.
     Extend,
-    /// Shows a future that a search has found, as a branch: see [`super::FoundFuture::branch`].
-    OpenFuture(Vec<u8>),
     /// Asks for an action that needs confirmation. The recorder carries it out at once if it loses nothing; otherwise it asks first.
     Ask(ConfirmableAction),
     /// Confirms the action that the recorder asked about.
@@ -145,8 +143,6 @@ pub enum Question {
     Trace,
     /// Asks how long the recorder's work takes and how much it stores.
     Timings,
-    /// Asks for the shown instant as an encoded [`super::FutureStart`], to search for a future with this goal.
-    FutureStart(String),
     /// Compares the state that a node reports with the state that the tape rebuilds for the same step.
     Check {
         /// The node.

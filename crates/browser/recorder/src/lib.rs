@@ -43,8 +43,7 @@ pub use run::scenario_cuts::ScenarioCuts;
 pub use run_file::episode_link::{episode_body_of, episode_link_with};
 pub use run_file::{FILE_BYTES_MAX, RUN_BYTES_MAX, RunFileError, body_of, with_head};
 pub use searches::OtherSeeds;
-pub use searches::exhaustive::{STATES_MAX, judge_change, possibility, verdict_without};
-pub use searches::fault_search::Search;
+pub use searches::verdict::{judge_change, verdict_without};
 pub use server_run::ServerRun;
 
 /// The name of this build: a hash of its sources, or `unknown` in a native program.

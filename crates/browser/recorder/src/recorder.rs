@@ -321,11 +321,7 @@ impl Recorder {
             Request::AlterMessage(action) => self.recording.alter_message(action, &mut *self.tools),
             Request::View(request) => self.recording.change_view(request),
             // The tools have taken these.
-            Request::PlayChanges
-            | Request::OpenFuture(_)
-            | Request::Export(_)
-            | Request::SaveState(_)
-            | Request::SaveActivity(_) => {}
+            Request::PlayChanges | Request::Export(_) | Request::SaveState(_) | Request::SaveActivity(_) => {}
         }
     }
 }

@@ -1,17 +1,14 @@
-//! [`Searches`]: repeats the shown run with other rules or other seeds, and connects it with the search for futures, which has Workers of its own.
+//! [`Searches`]: repeats the shown run with other rules or other seeds, and finds the verdict on a change of Raft.
 
 mod decision;
-pub(crate) mod exhaustive;
-pub(crate) mod fault_search;
-mod found_futures;
 mod missing_rule;
 mod schedule;
+pub(crate) mod verdict;
 pub(crate) mod what_if;
 
 pub use decision::OtherSeeds;
 #[cfg(target_arch = "wasm32")]
 pub(crate) use decision::worker::run_with_other_seed;
-pub(crate) use found_futures::{open_future, send_future_start};
 
 /// The repetitions of a run: to find the rule that matters, and the instant at which its end was decided.
 ///

@@ -9,7 +9,7 @@ use trace::UserAction;
 use crate::files::{Origin, RunFiles};
 use crate::learning::{Learning, read_lesson_file};
 use crate::recording::{ActionFilter, Recording};
-use crate::searches::{Searches, open_future, send_future_start};
+use crate::searches::Searches;
 use crate::tools::Tools;
 use crate::why;
 
@@ -34,12 +34,10 @@ impl Tools for Toolbox {
             }
             ToRecorder::OpenFoundRun { name, bytes } => files.open_file(recording, name, bytes, Origin::Verdict),
             ToRecorder::Do(Request::PlayChanges) => recording.send_route(),
-            ToRecorder::Do(Request::OpenFuture(recipe)) => open_future(recording, &recipe),
             ToRecorder::Do(Request::Export(product)) => files.export(recording, product),
             ToRecorder::Do(Request::SaveState(node)) => files.save_state(recording, node),
             ToRecorder::Do(Request::SaveActivity(node)) => files.save_activity(recording, node),
             ToRecorder::Ask { number, question } => match question {
-                Question::FutureStart(goal) => send_future_start(recording, number, &goal),
                 Question::Logs(text) => logs_questions::send_report(recording, number, &text),
                 Question::RunLogs(text, wanted) => logs_questions::show_run(recording, number, &text, wanted),
                 Question::Why(text, as_json) => why::send_explanation(recording, number, &text, as_json),

@@ -71,7 +71,7 @@ pub(crate) fn needs_tools(message: &ToRecorder) -> bool {
             true
         }
         ToRecorder::Do(request) => {
-            matches!(request, R::PlayChanges | R::OpenFuture(_) | R::Export(_) | R::SaveState(_) | R::SaveActivity(_))
+            matches!(request, R::PlayChanges | R::Export(_) | R::SaveState(_) | R::SaveActivity(_))
         }
         ToRecorder::Ask { question, .. } => {
             !matches!(question, Q::Look(_) | Q::Settled | Q::Timings | Q::Check { .. } | Q::UnusedClusters { .. })

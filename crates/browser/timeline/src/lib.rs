@@ -22,7 +22,6 @@ mod scene;
 mod subject;
 mod surface;
 mod svg;
-mod thumbnail;
 mod viewport;
 
 pub use axis::Axis;
@@ -39,6 +38,5 @@ pub use scene::{Hit, Jump, Look, Scene};
 pub use subject::Subject;
 pub use surface::{Line, Palette, Pen, Surface};
 pub use svg::Svg;
-pub use thumbnail::thumbnail;
 pub use trace::seconds;
 pub use viewport::{SPAN_US_MAX, SPAN_US_MIN, Tick, Viewport};

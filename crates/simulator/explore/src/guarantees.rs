@@ -269,10 +269,6 @@ impl Summary {
         self.id
     }
 
-    pub(crate) fn leads(&self) -> bool {
-        self.leads.is_some()
-    }
-
     /// Returns a term that both nodes have led.
     pub(crate) fn shared_term(&self, other: &Summary) -> Option<Term> {
         self.past.led.iter().copied().find(|term| other.past.led.contains(term))

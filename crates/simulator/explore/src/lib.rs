@@ -1,7 +1,7 @@
 //! Visits every state of a small cluster of the real core, breadth first, and checks Raft's guarantees in each.
 //!
 //! A [`Start`] says where the search begins, and [`Bounds`] say where it ends. [`search()`] returns a [`Report`]. If a guarantee is
-//! violated, the report has the shortest run to that state, as a scenario of the simulator. [`reach`] looks for another [`Goal`].
+//! violated, the report has the shortest run to that state, as a scenario of the simulator.
 //!
 //! A cluster has hundreds of millions of states, but a single node has few. So each distinct node and message gets a number, and a
 //! state of the cluster is a short row of numbers. The core carries out each step of a node once, and a table remembers the result.
@@ -42,11 +42,10 @@ mod visited;
 pub use bounds::{Bounds, MESSAGES_MAX, TIMES_MAX};
 pub use cases::{CASES, Case};
 pub use folder::StateFile;
-pub use goal::Goal;
 pub use guarantees::Violation;
 pub use harm::{HarmSearch, find_harm};
 pub use host::OldDisk;
 pub use milestones::Milestone;
-pub use path::{Cause, PathStep, Sketch, Walk, walk};
-pub use search::{Counterexample, End, Progress, Reach, Report, reach, search};
+pub use path::{Sketch, Walk, walk};
+pub use search::{Counterexample, End, Progress, Report, search};
 pub use start::{Cluster, Mistakes, Start};

@@ -34,41 +34,6 @@ pub(crate) struct Choice {
     pub(crate) is_goal: bool,
 }
 
-/// A step of a run, for a caller that repeats it without [`Move`]s.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PathStep {
-    /// The node that takes it.
-    pub node: NodeId,
-    /// Why it takes it.
-    pub cause: Cause,
-    /// Whether all deadlines of the node have passed.
-    pub is_late: bool,
-    /// The step in words.
-    pub sentence: String,
-}
-
-/// The cause of a [`PathStep`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Cause {
-    /// Only time passes.
-    Wait,
-    /// The timer ends.
-    Timer,
-    /// A message arrives. It can arrive again later.
-    Message {
-        /// The position of the latest step that has sent it.
-        step: usize,
-        /// Its position among the messages of that step to this node.
-        number: usize,
-    },
-    /// The node crashes and starts again.
-    Restart,
-    /// The node gets a command.
-    Command,
-    /// Something that needs bounds with unfinished writes, wipes, transfers or changes.
-    Other,
-}
-
 /// A run from the first state of a space.
 pub(crate) struct Path<'a> {
     space: &'a mut Space,
@@ -158,31 +123,6 @@ impl Path<'_> {
             election_min: Duration(deadline - 1),
             election_max: Duration(deadline),
         }
-    }
-
-    /// Returns the steps with their causes.
-    pub(crate) fn steps(&self) -> Vec<PathStep> {
-        let mut sent: Vec<(Packet, Cause)> = Vec::new();
-        let mut steps = Vec::new();
-        for (step, (choice, sentence)) in self.taken.iter().zip(self.sentences()).enumerate() {
-            let cause = match choice.step.action {
-                Action::Wait => Cause::Wait,
-                Action::Timer => Cause::Timer,
-                Action::Receive(packet) => sent.iter().rfind(|(it, _)| *it == packet).expect("this was sent").1,
-                Action::Restart => Cause::Restart,
-                Action::Propose(_) => Cause::Command,
-                _ => Cause::Other,
-            };
-            for (packet, _) in sent.iter_mut().filter(|_| choice.began_to_ask) {
-                *packet = self.space.tables.outdate(*packet, choice.node);
-            }
-            for (at, packet) in choice.sent.iter().enumerate() {
-                let number = choice.sent[..at].iter().filter(|it| it.to() == packet.to()).count();
-                sent.push((*packet, Cause::Message { step, number }));
-            }
-            steps.push(PathStep { node: choice.node, cause, is_late: choice.step.is_late, sentence });
-        }
-        steps
     }
 
     /// Returns a sentence for each step.

@@ -13,7 +13,7 @@ use crate::bounds::Bounds;
 use crate::goal::Goal;
 use crate::guarantees::Violation;
 use crate::milestones::Milestone;
-use crate::path::{Path, PathStep};
+use crate::path::Path;
 use crate::space::Space;
 use crate::start::Start;
 use crate::visited::{Candidates, Full, Visited};
@@ -89,22 +89,6 @@ pub struct Counterexample {
     pub scenario: Scenario,
 }
 
-/// Whether a run within the bounds leads to a [`Goal`].
-#[derive(Debug, PartialEq, Eq)]
-pub enum Reach {
-    /// No run does.
-    Never,
-    /// This is a shortest one.
-    By {
-        /// Its steps.
-        steps: Vec<PathStep>,
-        /// The same run for the simulator; `None` after [`Start::of_world`].
-        scenario: Option<Box<Scenario>>,
-    },
-    /// The memory does not suffice, or the caller has stopped the search.
-    Unknown,
-}
-
 /// Why a search ends before it has visited all states.
 pub(crate) enum Halt {
     OutOfMemory,
@@ -149,34 +133,6 @@ pub fn search(start: &Start, bounds: &Bounds, bytes_max: usize, mut goes_on: imp
         }
     };
     Report { end, progress: search.progress, milestones: search.milestones }
-}
-
-/// Searches like [`search()`], for a shortest run to a goal. A violation ends a run only if it is the goal.
-pub fn reach(
-    start: &Start,
-    bounds: &Bounds,
-    goal: Goal,
-    bytes_max: usize,
-    mut goes_on: impl FnMut(&Progress) -> bool,
-) -> (Reach, Progress) {
-    let space = match goal {
-        // A renaming would turn this goal into another one.
-        Goal::Leads(_) => Space::new(&start.clone().without_symmetry(), bounds, goal),
-        _ => Space::new(start, bounds, goal),
-    };
-    let by =
-        |path: Path| Reach::By { steps: path.steps(), scenario: start.has_run.then(|| Box::new(path.scenario(start))) };
-    let mut search = Search::new(space, bytes_max, &mut goes_on);
-    let reach = if search.space.is_goal(&search.space.first) {
-        by(Path::new(&mut search.space))
-    } else {
-        match search.visit_all() {
-            Ok(()) => Reach::Never,
-            Err(Halt::OutOfMemory | Halt::Stopped) => Reach::Unknown,
-            Err(Halt::GoalAfter(state)) => by(search.path_through(state)),
-        }
-    };
-    (reach, search.progress)
 }
 
 impl<'a> Search<'a> {

@@ -54,8 +54,6 @@ pub struct Mistakes {
 pub struct Start {
     /// The run that leads to this state. Its last move is a [`Move::TakeOver`].
     pub(crate) scenario: Scenario,
-    /// Whether `scenario` does lead to this state. Otherwise it has only the settings and the rules.
-    pub(crate) has_run: bool,
     /// The encoded nodes; `None` for one that never runs again.
     pub(crate) hosts: Vec<Option<Box<[u8]>>>,
     lost_disk: EmptyDisk,
@@ -135,43 +133,8 @@ impl Start {
         if world.has_two_histories() {
             return Err("the search must start earlier: the nodes have data of two histories".to_owned());
         }
-        let hosts = hosts_of(&world, &[]);
-        Ok(Start {
-            scenario,
-            has_run: true,
-            hosts,
-            lost_disk,
-            old_disk: None,
-            has_direct_checks: false,
-            is_symmetric: false,
-        })
-    }
-
-    /// Starts at the present instant of a world, like [`Start::saved`]. Nodes that are down start again, except those in `left_down`.
-    ///
-    /// Returns `None` if a search cannot say what follows: a node is paused, or lacks a rule that no search uses.
-    pub fn of_world(mut world: World<'_>, left_down: &[NodeId]) -> Option<Start> {
-        let (rules, lost_disk) = (world.settings().rules, EmptyDisk::Wiped);
-        let is_unfit = world.nodes().any(|node| node.is_paused() || node.rules() != rules);
-        if is_unfit || RULES_OUTSIDE.iter().any(|rule| !rules.has(*rule)) {
-            return None;
-        }
-        let take_over = Move::TakeOver(rules, lost_disk);
-        world.make_move(take_over).ok()?;
-        Some(Start {
-            scenario: Scenario {
-                settings: world.settings().clone(),
-                faults: Vec::new(),
-                operations: Vec::new(),
-                moves: vec![(world.now(), take_over)],
-            },
-            has_run: false,
-            hosts: hosts_of(&world, left_down),
-            lost_disk,
-            old_disk: None,
-            has_direct_checks: false,
-            is_symmetric: false,
-        })
+        let hosts = hosts_of(&world);
+        Ok(Start { scenario, hosts, lost_disk, old_disk: None, has_direct_checks: false, is_symmetric: false })
     }
 
     /// Makes the search tell states apart that differ only in the ids of their nodes.
@@ -189,7 +152,7 @@ impl Start {
     /// Chooses what a wiped node knows about its disk. The simulator cannot confirm the runs of such a search.
     #[must_use]
     pub fn with_lost_disk(self, lost_disk: EmptyDisk) -> Start {
-        Start { lost_disk, has_run: false, ..self.without_symmetry() }
+        Start { lost_disk, ..self.without_symmetry() }
     }
 
     /// Lets a wiped disk come back. The simulator has no move for that, so the scenario of a run ends before this step.
@@ -240,7 +203,7 @@ impl Start {
             host.take(step, None, &surroundings);
             *bytes = host.encode();
         }
-        Start { has_run: false, ..self }
+        self
     }
 
     /// Returns what the hosts have in common, in a search with at most this many unfinished writes.
@@ -267,12 +230,12 @@ impl Start {
     }
 }
 
-fn hosts_of(world: &World<'_>, left_down: &[NodeId]) -> Vec<Option<Box<[u8]>>> {
+fn hosts_of(world: &World<'_>) -> Vec<Option<Box<[u8]>>> {
     let host = |id: NodeId| {
         let node = world.nodes().find(|node| node.view().id == id)?;
         let empty_disk = world.next_config(id).options.empty_disk;
         let is_new = world.now() == Instant(0) && empty_disk.is_unknown();
-        (!left_down.contains(&id)).then(|| Host::of(node, empty_disk, is_new).encode())
+        Some(Host::of(node, empty_disk, is_new).encode())
     };
     (1..=world.settings().nodes).map(NodeId).map(host).collect()
 }

@@ -2,14 +2,14 @@
 
 use raft_core::{LogIndex, NodeId, Role, Standing};
 
-use super::{Form, NUMBERED_NODES};
+use super::Form;
 use crate::moment::{Counted, Member, Moment};
 use crate::value::Value;
 
 pub(super) const NODES: &[Form] = &[
     ("the leader", |m, _| some(vec![m.leader()?.id])),
     ("all", |m, _| those(m, |_| Some(true))),
-    (NUMBERED_NODES, |m, v| {
+    ("node NUMBERS", |m, v| {
         let member = |number: &i64| Some(m.member(NodeId(u8::try_from(*number).ok()?))?.id);
         some(v[0].numbers()?.iter().map(member).collect::<Option<_>>()?)
     }),

@@ -253,12 +253,10 @@ pub enum LaterEffect {
 /// What the Worker of a search does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Searcher {
-    /// Tries random futures, and reports until one reaches the goal.
-    Futures,
     /// Continues a run with other seeds, and reports once for each job.
     Seeds,
-    /// Searches all states.
-    AllStates,
+    /// Finds the verdict on a change of Raft, and reports its progress.
+    Verdict,
 }
 
 /// A part of the lesson editor that can have the focus.

@@ -1,39 +1,28 @@
-//! The searches that run on extra Workers: for a future, for the instant of a decision, and for the verdict on a change of Raft.
+//! The searches that run on extra Workers: for the instant of a decision, and for the verdict on a change of Raft.
 //!
 //! At most one runs, so two never compete for the processors. Its Workers end with it, because WebAssembly never gives back its memory.
 
 mod decision;
-mod futures;
 mod rules_sheet;
 
 use std::sync::Arc;
 
 use node::codec;
-use page_protocol::{ExhaustiveJob, ExhaustiveReport, FutureQuestion, OfferedOutcome};
+use page_protocol::{OfferedOutcome, VerdictReport};
 
 pub use self::decision::Decision;
-pub use self::futures::Futures;
 pub use self::rules_sheet::{Row, RulesCommand, RulesSheet};
 use super::Model;
 use super::effect::{LaterEffect, Searcher};
-use crate::state::what_if::fault_search;
 
 const NO_WORKER: &str = "A Worker of the search did not start, or has stopped. Check the connection and search again.";
 
 /// What a person can ask of the searches.
 #[derive(Clone, Debug)]
 pub enum SearchCommand {
-    /// Searches a future of the shown instant. The goal has this name, unless it is the person's own sentence.
-    FindFuture(FutureQuestion, Option<String>),
-    /// Tries other futures for the question with this number, from the same instant.
-    FindAnotherFuture(u32),
-    /// Shows the result of the question with this number.
-    ShowFuture(u32),
-    /// Hides why the last such question was refused.
-    ForgetRefusal,
     /// Examines so many seconds before an outcome.
     FindDecision(OfferedOutcome, u8),
-    /// Removes the answer to that, and its curve.
+    /// Removes the answer to that question, and its curve.
     ClearDecision,
     /// Ends the running search. Its result stays as far as it has come.
     Cancel,
@@ -42,8 +31,6 @@ pub enum SearchCommand {
 /// The searches of this visit.
 #[derive(Default)]
 pub struct Searches {
-    /// Those for a future.
-    pub futures: Futures,
     /// *When was it decided?*
     pub decision: Decision,
     /// The sheet *Rules*, with its search for a verdict.
@@ -57,23 +44,17 @@ struct Running {
     number: u32,
     kind: Kind,
     began_wall_ms: f64,
-    /// Its Workers, by their positions.
-    workers: Vec<Searcher>,
+    /// The number of its Workers.
+    workers: usize,
 }
 
 #[derive(Clone, Copy, PartialEq)]
 enum Kind {
-    Future,
     Decision,
     Verdict,
 }
 
 impl Searches {
-    /// Reports whether a search for a future runs.
-    pub fn finds_future(&self) -> bool {
-        self.kind() == Some(Kind::Future)
-    }
-
     /// Reports whether the search for a decision runs.
     pub fn finds_decision(&self) -> bool {
         self.kind() == Some(Kind::Decision)
@@ -102,10 +83,6 @@ impl Model {
 
     pub(super) fn command_search(&mut self, command: SearchCommand) {
         match command {
-            SearchCommand::FindFuture(question, name) => self.find_future(question, name),
-            SearchCommand::FindAnotherFuture(number) => self.find_another_future(number),
-            SearchCommand::ShowFuture(number) => self.change_searches().futures.shown = number,
-            SearchCommand::ForgetRefusal => self.change_searches().futures.refusal.clear(),
             SearchCommand::FindDecision(outcome, seconds) => self.find_decision(outcome, seconds),
             SearchCommand::ClearDecision => self.clear_decision(),
             SearchCommand::Cancel => self.cancel_search(),
@@ -118,13 +95,9 @@ impl Model {
             return;
         };
         match running.kind {
-            Kind::Future if running.workers[position] == Searcher::AllStates => {
-                self.receive_all_states(exhaustive_report(report));
-            }
-            Kind::Future => self.receive_futures(report.and_then(|bytes| codec::decode(&bytes).ok())),
             Kind::Decision if report.is_some() => self.hand_in_batch(number, position, report),
             Kind::Decision => self.refuse_decision(NO_WORKER.to_owned()),
-            Kind::Verdict => self.receive_verdict_report(exhaustive_report(report)),
+            Kind::Verdict => self.receive_verdict_report(verdict_report(report)),
         }
     }
 
@@ -132,15 +105,13 @@ impl Model {
     fn begin_search(&mut self, kind: Kind) -> u32 {
         self.cancel_search();
         let (number, began_wall_ms) = (self.next_question_number(), self.wall_ms);
-        self.change_searches().running = Some(Running { number, kind, began_wall_ms, workers: Vec::new() });
+        self.change_searches().running = Some(Running { number, kind, began_wall_ms, workers: 0 });
         number
     }
 
     fn cancel_search(&mut self) {
-        match self.searches.kind() {
-            Some(Kind::Future) => self.searches.futures.cancel(),
-            Some(Kind::Verdict) => self.searches.rules.stop(),
-            Some(Kind::Decision) | None => {}
+        if self.searches.kind() == Some(Kind::Verdict) {
+            self.searches.rules.stop();
         }
         self.end_search();
     }
@@ -157,16 +128,17 @@ impl Model {
         running.map_or(0, |running| (self.wall_ms - running.began_wall_ms) as u32)
     }
 
-    /// Returns how many Workers share a search.
+    /// Returns how many Workers share a search. Two processors stay free for the cluster and the page.
     fn searcher_count(&self) -> u32 {
-        fault_search::workers(self.browser.processors)
+        self.browser.processors.saturating_sub(2).clamp(1, 4)
     }
 
     /// Starts a Worker for the running search, and returns its position.
     fn start_searcher(&mut self, searcher: Searcher) -> usize {
         let running = self.searches.running.as_mut().expect("a search runs");
-        let (search, position) = (running.number, running.workers.len());
-        running.workers.push(searcher);
+        let search = running.number;
+        let position = running.workers;
+        running.workers += 1;
         self.later_effect(LaterEffect::StartSearcher { search, searcher });
         position
     }
@@ -174,14 +146,9 @@ impl Model {
     fn give_job(&mut self, position: usize, state: Arc<[u8]>, job: Vec<u8>) {
         self.later_effect(LaterEffect::ToSearcher { position, state, job });
     }
-
-    fn search_all_states(&mut self, job: &ExhaustiveJob, state: Arc<[u8]>) {
-        let position = self.start_searcher(Searcher::AllStates);
-        self.give_job(position, state, codec::encode(job));
-    }
 }
 
-fn exhaustive_report(report: Option<Vec<u8>>) -> ExhaustiveReport {
+fn verdict_report(report: Option<Vec<u8>>) -> VerdictReport {
     let report = report.and_then(|bytes| codec::decode(&bytes).ok());
-    report.unwrap_or_else(|| ExhaustiveReport::Failed(NO_WORKER.to_owned()))
+    report.unwrap_or_else(|| VerdictReport::Failed(NO_WORKER.to_owned()))
 }

@@ -21,9 +21,8 @@ pub(super) fn start(search: u32, searcher: Searcher) {
     let options = WorkerOptions::new();
     options.set_type(WorkerType::Module);
     options.set_name(match searcher {
-        Searcher::Futures => "search",
         Searcher::Seeds => "seeds",
-        Searcher::AllStates => "all-states",
+        Searcher::Verdict => "verdict",
     });
     let worker = Worker::new_with_options("recorder-search.js", &options).ok();
     if let Some(worker) = &worker {

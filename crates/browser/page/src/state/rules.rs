@@ -3,7 +3,6 @@
 pub mod address;
 pub mod draft;
 pub mod excerpt;
-pub mod exhaustive;
 pub mod lines;
 pub mod trial;
 pub mod verdict;

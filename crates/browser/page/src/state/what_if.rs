@@ -1,4 +1,3 @@
-//! *What if…*: alterations, and questions to the future.
+//! *What if…*: alterations.
 
 pub mod alterations;
-pub mod fault_search;

@@ -2,8 +2,6 @@
 
 pub(crate) mod alterations;
 mod decision;
-mod future;
-mod possibility;
 pub(crate) mod side_by_side;
 mod tools;
 pub(crate) mod without_rule;

@@ -73,14 +73,9 @@ impl Recording {
         let is_about_it = match message {
             ToRecorder::Act(_) | ToRecorder::Teach(TeachRequest::Inspect(_)) => true,
             ToRecorder::Do(request) => request.is_about_the_instant(),
-            ToRecorder::Ask { question, .. } => matches!(
-                question,
-                Question::Settled
-                    | Question::FutureStart(_)
-                    | Question::Why(..)
-                    | Question::Episode(_)
-                    | Question::RunFile
-            ),
+            ToRecorder::Ask { question, .. } => {
+                matches!(question, Question::Settled | Question::Why(..) | Question::Episode(_) | Question::RunFile)
+            }
             _ => false,
         };
         let waits = is_about_it && self.is_incomplete();

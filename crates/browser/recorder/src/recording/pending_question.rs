@@ -40,10 +40,7 @@ impl Recording {
     pub(crate) fn defer_if_behind(&mut self, message: &ToRecorder) -> bool {
         let is_about_nodes = matches!(
             message,
-            ToRecorder::Ask {
-                question: Question::Why(..) | Question::Card(_) | Question::Episode(_) | Question::FutureStart(_),
-                ..
-            }
+            ToRecorder::Ask { question: Question::Why(..) | Question::Card(_) | Question::Episode(_), .. }
         );
         let waits = is_about_nodes && self.view.run == LIVE && self.view.at.is_none() && self.lag() != Lag::default();
         if waits {

@@ -2,9 +2,8 @@
 
 use wasm_bindgen::prelude::*;
 
-use crate::searches::exhaustive::worker::{raft_events_without, search_all_states};
-use crate::searches::fault_search::worker::search_futures;
 use crate::searches::run_with_other_seed;
+use crate::searches::verdict::worker::{raft_events_without, search_verdict};
 use crate::toolbox;
 use crate::tools::Tools;
 
@@ -31,12 +30,13 @@ pub async fn search(kind: String, build: String, state: Vec<u8>, job: Vec<u8>) -
 fn carry_out(kind: &str, build: &str, state: &[u8], job: &[u8]) -> Result<Option<Vec<u8>>, String> {
     match kind {
         // The viewer sends the name of a rule in place of a build.
-        "raft-events" => return raft_events_without(build).map(Some),
-        "seeds" => return Ok(Some(run_with_other_seed(build, state, job))),
-        "all-states" => search_all_states(build, state, job),
-        _ => search_futures(build, state, job),
+        "raft-events" => raft_events_without(build).map(Some),
+        "seeds" => Ok(Some(run_with_other_seed(build, state, job))),
+        _ => {
+            search_verdict(build, job);
+            Ok(None)
+        }
     }
-    Ok(None)
 }
 
 #[cfg(feature = "split")]

@@ -2,9 +2,7 @@
 
 use std::assert_matches;
 
-use page_protocol::{
-    ConfirmableAction, ExportKind, FutureOutcome, FutureQuestion, Possibility, Request, Shown, ToRecorder,
-};
+use page_protocol::{ConfirmableAction, ExportKind, Request, Shown, ToRecorder};
 use raft_core::{FollowReason, Instant, LogIndex, NodeId, Role, Standing};
 use recorder::why::{Claim, reasons};
 use sim::{Scenario, ScenarioOptions, World};
@@ -13,7 +11,6 @@ use test_kit::runs::submit;
 use trace::UserAction::{Crash, FireTimer, SetLink, Simulate, Start};
 use trace::{Alteration, SimulatedFault, UserAction};
 
-use crate::fault_search::{search, start};
 use crate::members::{assert_clean, make, verdict};
 use crate::rollback::{in_files, opened_elsewhere};
 
@@ -221,19 +218,6 @@ fn a_further_branch_remembers_what_was_committed_and_what_was_violated() {
         let text = verdict(&mut page).violation.expect("the push is gone here, too").detail;
         assert!(text.contains("without the committed entry 4"), "{text}");
     }
-}
-
-#[test]
-fn a_search_does_not_call_the_loss_of_a_forgotten_commit_impossible() {
-    let mut page = with_all_logs_cut();
-    page.look(AT + 20_000);
-    let question =
-        FutureQuestion { goal: "a guarantee is violated".to_owned(), faults: 1, seconds: 1, kinds: Vec::new() };
-    let state = start(&mut page, &question.goal).unwrap().state;
-    let found = recorder::possibility(&state, &question, 100_000, drop);
-    assert_matches!(found, Possibility::Undecided(why) if why.contains("last commit"));
-    let (outcome, _) = search(&mut page, &question.goal, &[], 1);
-    assert!(matches!(&outcome, FutureOutcome::Found(found) if found.faults == 0), "{outcome:?}");
 }
 
 #[test]

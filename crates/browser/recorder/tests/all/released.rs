@@ -172,6 +172,27 @@ fn branches_of_release_e1f0757_show_what_they_showed_also_when_they_are_saved_ag
     }
 }
 
+/// The page no longer has the tools that made these runs.
+#[test]
+fn found_altered_and_compared_runs_show_what_they_showed_also_when_they_are_saved_again() {
+    for (run, instants) in saved_json("c037cc4c/shown.json").as_object().unwrap() {
+        for name in [format!("c037cc4c/{run}.ftqr"), format!("c037cc4c/{run}-link.txt")] {
+            let mut page = Page::new(3, 0);
+            open(&mut page, &name);
+            assert_eq!(notices(&page.frame()), [""; 0], "{name}");
+            let mut again = Page::new(3, 0);
+            again.open(run, page.make(ExportKind::File));
+            assert_eq!(notices(&again.frame()), [""; 0], "{name}");
+            for page in [&mut page, &mut again] {
+                for expected in instants.as_array().unwrap() {
+                    let shown = page.look(expected["at_us"].as_u64().unwrap());
+                    assert_eq!(json!(format!("{:016x}", shown.hash)), expected["hash"], "{name}");
+                }
+            }
+        }
+    }
+}
+
 /// Its branch crashes, wipes and starts a node, so the simulator must do the same as it did.
 #[test]
 fn a_file_of_version_6_with_a_branch_has_its_hash() {

@@ -4,16 +4,15 @@ use std::collections::BTreeSet;
 
 use node::epoch_record::EpochRecord;
 use page_protocol::{
-    Bookmark, ConfirmableAction, ExportKind, LIVE, LearnRequest, Possibility, Request, RunId, RunSummary, ToRecorder,
+    Bookmark, ConfirmableAction, ExportKind, LIVE, LearnRequest, Request, RunId, RunSummary, ToRecorder,
 };
 use raft_core::NodeId;
 use recorder::FileCommand;
-use test_kit::page::{Page, notices, seeded_run};
+use test_kit::page::{Page, notices, seeded_run, shown};
 use test_kit::part;
 use trace::UserAction;
 
-use crate::exhaustive::decide;
-use crate::fault_search::open;
+use crate::released::saved;
 use crate::rollback::{HOME, goes_back};
 
 /// A browser's two files of the saved visit, and the page that has them open.
@@ -444,15 +443,14 @@ fn failed_writes_leave_the_last_good_file_alone() {
     assert_eq!(browser.texts(), saved);
 }
 
+/// The search of all states made this branch. It has many actions at few instants.
 #[test]
-fn a_branch_from_the_search_of_all_states_survives_a_reload() {
+fn a_stored_branch_with_prescribed_messages_survives_a_reload() {
     let mut browser = Browser::new();
-    let Possibility::Possible(found) = decide(&mut browser.page, "at least two nodes lead", &[], 200_000) else {
-        panic!("a cut-off leader does not know of its successor");
-    };
-    let branch = open(&mut browser.page, &found);
+    browser.page.open("future.ftqr", saved("c037cc4c/future-of-all-states.ftqr"));
+    let branch = shown(&browser.page.frame()).unwrap();
     browser.reload();
     assert_eq!(browser.notices, [""; 0]);
     let restored = browser.runs().into_iter().find(|run| run.name == branch.name).unwrap();
-    assert_eq!(browser.page.look_in(restored.id.0, found.at.0).hash, branch.hash);
+    assert_eq!(browser.page.look_in(restored.id.0, branch.at.0).hash, branch.hash);
 }

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 29] = [
+const SHOWN: [&str; 28] = [
     "browser/translation/src/link/warnings.rs",
     "browser/translation/src/saved_page.rs",
     "browser/page-protocol/src",
@@ -17,7 +17,6 @@ const SHOWN: [&str; 29] = [
     "browser/lessons/src",
     "browser/given-logs/src",
     "simulator/guarantee/src",
-    "simulator/explore/src/path.rs",
     "simulator/edits/src/positions.rs",
     "simulator/edits/src/known_stalls.rs",
     "simulator/edits/src/situations.rs",

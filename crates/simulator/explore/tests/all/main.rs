@@ -2,7 +2,6 @@
 
 mod deep_cases;
 mod founding;
-mod goals;
 mod put_back;
 mod random_runs;
 mod replaced_disks;

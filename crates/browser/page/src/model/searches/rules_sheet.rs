@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
+use node::codec;
 use page_protocol::{
-    ChangeOfRaft, ChangeVerdict, ExhaustiveJob, ExhaustiveReport, LIVE, Request, RunId, ToRecorder, UsesRequest,
-    VerdictKind, VerdictProgress,
+    ChangeOfRaft, ChangeVerdict, LIVE, Request, RunId, ToRecorder, UsesRequest, VerdictKind, VerdictProgress,
+    VerdictReport,
 };
 use raft_core::{Line, Rule, Rules};
 
 use super::Kind;
 use crate::model::Model;
-use crate::model::effect::{Effect, LaterEffect};
+use crate::model::effect::{Effect, LaterEffect, Searcher};
 use crate::state::inside::selection::SideTab;
 use crate::state::rules::address::{self, Wish};
 use crate::state::rules::draft::Draft;
@@ -246,7 +247,8 @@ impl Model {
             return Ok(());
         }
         self.begin_search(Kind::Verdict);
-        self.search_all_states(&ExhaustiveJob::Judge(change.clone()), Arc::default());
+        let position = self.start_searcher(Searcher::Verdict);
+        self.give_job(position, Arc::default(), codec::encode(&change));
         self.searches.rules.trial = Some(Trial {
             change,
             expected,
@@ -258,15 +260,15 @@ impl Model {
         Ok(())
     }
 
-    pub(super) fn receive_verdict_report(&mut self, report: ExhaustiveReport) {
+    pub(super) fn receive_verdict_report(&mut self, report: VerdictReport) {
         let took_ms = self.search_took_ms();
         let Some(trial) = &mut self.change_searches().rules.trial else {
             return;
         };
-        let is_last = matches!(report, ExhaustiveReport::Judged(_));
+        let is_last = matches!(report, VerdictReport::Judged(_));
         match report {
-            ExhaustiveReport::Judging(progress) => trial.search = Search::Runs(progress),
-            ExhaustiveReport::Stalled(verdict) | ExhaustiveReport::Judged(verdict) => {
+            VerdictReport::Judging(progress) => trial.search = Search::Runs(progress),
+            VerdictReport::Stalled(verdict) | VerdictReport::Judged(verdict) => {
                 let is_news = trial.verdict.as_ref().is_none_or(|known| known.kind != verdict.kind);
                 (trial.verdict, trial.took_ms) = (Some(verdict), took_ms);
                 if is_last {
@@ -277,12 +279,10 @@ impl Model {
                     self.present_verdict();
                 }
             }
-            ExhaustiveReport::Failed(why) => {
+            VerdictReport::Failed(why) => {
                 trial.search = Search::Failed(why);
                 self.end_search();
             }
-            // These are about a future.
-            ExhaustiveReport::Visited(_) | ExhaustiveReport::Decided(_) => {}
         }
     }
 

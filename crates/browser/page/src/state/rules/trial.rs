@@ -3,7 +3,7 @@
 use page_protocol::{ChangeOfRaft, ChangeVerdict, RunId, SearchedStates, VerdictKind, VerdictProgress};
 use trace::rules::titles;
 
-use super::exhaustive::grouped;
+use crate::state::numbers::grouped;
 use crate::state::panel::Panel;
 
 /// The predictions that a person can make, with their names.

@@ -11,7 +11,7 @@ use crate::shell::browser;
 use crate::shell::host::{model, send};
 use crate::shell::signals::signals;
 use crate::state::inside::selection::SideTab;
-use crate::state::rules::exhaustive::grouped;
+use crate::state::numbers::grouped;
 use crate::state::rules::trial::{Search, Trial, coverage};
 use crate::views::asking::question_views;
 use crate::views::common::widgets::{self, Flag, Text, act, flag, with_searches};

@@ -5,13 +5,12 @@ use raft_core::NodeId;
 
 use super::alterations;
 use super::decision::WhenDecided;
-use super::future::AskTheFuture;
 use crate::shell::signals::signals;
 use crate::state::folds::Part;
 use crate::state::inside::selection::Selection;
 use crate::views::common::widgets::{Flag, act};
 
-/// All three tools.
+/// Both tools.
 #[component]
 pub(super) fn Tools() -> impl IntoView {
     let is_open: Flag = Box::new(|| signals().unfolded.get().has(Part::Tools));
@@ -29,7 +28,6 @@ pub(super) fn Tools() -> impl IntoView {
                     "Alter the run"
                 </button>
             </div>
-            <AskTheFuture />
             <WhenDecided />
         </details>
     }

@@ -264,7 +264,7 @@ fn a_stale_read_gets_its_sentence() {
 /// A branch from the violation must not forget it, and goes on to the harm.
 #[test]
 fn each_claim_is_true_in_a_run_without_each_rule_and_in_a_branch_from_its_end() {
-    let table = include_str!("../../../../recorder/src/searches/exhaustive/known_runs.txt");
+    let table = include_str!("../../../../recorder/src/searches/verdict/known_runs.txt");
     let mut review = Review::new();
     let known = table.lines().filter_map(KnownRun::read).step_by(sweep::size(6, 1));
     let mut files = Vec::from_iter(known.map(|run| (run.rule, sim::file::write(&run.scenario()).unwrap())));

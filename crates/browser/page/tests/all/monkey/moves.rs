@@ -6,6 +6,7 @@ use page::model::load::LoadCommand;
 use page::model::player::PlayerCommand;
 use page::model::searches::SearchCommand;
 use page::model::{Command, ScriptCall};
+use page::state::inside::selection::SideTab;
 use page_protocol::{ConfirmableAction, DARES, LIVE, LearnRequest, Request};
 use raft_core::{Change, Feature, Instant, NodeId, Standing};
 use story::cluster::Node;
@@ -13,7 +14,6 @@ use story::{Episode, Place, Suggestion, Tempo};
 use trace::UserAction;
 
 use super::progress::{Goal, State};
-use super::side_panels::find_future;
 use super::{Monkey, Seen};
 
 /// Some lessons: one that is read, one with a task for the live cluster, a situation and a challenge.
@@ -72,7 +72,7 @@ moves! {
     BackOrForward,
     /// Asks *Why?*, and leaves the card open or visits a cause.
     Why,
-    /// Begins a search for a future, or cancels it.
+    /// Opens *What if…*, or asks when an outcome was decided and soon cancels that.
     Search,
     Note,
     RollBack,
@@ -230,13 +230,19 @@ impl Monkey {
                 of_shown_run
             }
             Move::BackOrForward => self.check_step_of_history().map(|()| None)?,
-            Move::Search => {
-                self.page.send(if self.page.model.searches().finds_future() {
-                    SearchCommand::Cancel
-                } else {
-                    find_future("no node leads for 100 ms")
-                });
+            Move::Search if self.page.model.searches().decision.offered.all.is_empty() => {
+                self.page.send(Command::ShowTab(SideTab::WhatIf));
                 self.progress.goal
+            }
+            Move::Search => {
+                let outcome = self.page.model.searches().decision.offered.all.last()?.clone();
+                self.page.send(SearchCommand::FindDecision(outcome, 1));
+                let ms = self.dice().below(100);
+                self.page.wait(ms as f64);
+                self.page.send(SearchCommand::Cancel);
+                self.page.wait_for_recorder();
+                // The search shows the instant of its outcome.
+                None
             }
             Move::RoutinePush => self.check_routine_push().map(|()| None)?,
             Move::Why => self.check_why().map(|()| None)?,

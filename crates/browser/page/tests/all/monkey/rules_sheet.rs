@@ -6,7 +6,7 @@ use page::model::searches::{Row, RulesCommand, SearchCommand};
 use page::state::inside::selection::SideTab;
 use page::state::panel::is_own_name;
 use page::state::rules::trial::{Search, Trial};
-use page_protocol::{ChangeOfRaft, ExhaustiveReport, LIVE, Request, UsesRequest, VerdictKind};
+use page_protocol::{ChangeOfRaft, LIVE, Request, UsesRequest, VerdictKind, VerdictReport};
 use raft_core::{Line, Rule};
 use story::Tempo;
 
@@ -76,7 +76,7 @@ fn harm_replaces_a_stall_on_the_stage_however_late_the_recorder_opens_that() {
         page.send(RulesCommand::FindOut);
         page.wait_until("the stall", |page| trial(page).headline() == "Stuck.");
         page.wait(watched_ms);
-        page.searchers[0].verdict.push_back(ExhaustiveReport::Judged(harm.clone()));
+        page.searchers[0].verdict.push_back(VerdictReport::Judged(harm.clone()));
         page.wait_until("the run with the harm", |page| {
             (page.model.panel().shown()).is_some_and(|run| run.name.starts_with("Unsafe"))
         });

@@ -10,21 +10,11 @@ use page::model::{Command, Input, LaterInput};
 use page::state::given_logs::LogEdit;
 use page::state::inside::selection::SideTab;
 use page::state::rules::trial::Search;
-use page_protocol::{FutureFault, FutureOutcome, FutureQuestion, LIVE, LogCell, LogsRun, Question};
+use page_protocol::{LIVE, LogCell, LogsRun, Question};
 use raft_core::{NodeId, Rule};
 use story::Tempo;
 
 use super::page::Page;
-
-pub(super) fn find_future(goal: &str) -> SearchCommand {
-    let question = FutureQuestion {
-        goal: goal.to_owned(),
-        faults: 2,
-        seconds: 1,
-        kinds: vec![FutureFault::Crash, FutureFault::Cut],
-    };
-    SearchCommand::FindFuture(question, None)
-}
 
 fn after_an_election(seed: u64) -> Page {
     let mut page = Page::calm(seed, 3);
@@ -44,36 +34,34 @@ fn each_search_ends_the_one_before_and_leaves_no_worker() {
         page.send(Command::ShowTab(SideTab::WhatIf));
         page.wait_until("an outcome", |page| !page.model.searches().decision.offered.all.is_empty());
         let outcome = page.model.searches().decision.offered.all[0].clone();
+        let is_judging = |page: &Page| {
+            let trial = page.model.searches().rules.trial.as_ref();
+            trial.is_some_and(|trial| matches!(trial.search, Search::Runs(_)))
+        };
         for _ in 0..12 {
-            let command = match page.dice.below(7) {
-                0 => find_future("a term had two leaders"),
-                1 => find_future("no such goal"),
-                2 => SearchCommand::FindAnotherFuture(page.model.searches().futures.shown),
-                3 => SearchCommand::FindDecision(outcome.clone(), 1),
-                4 => SearchCommand::ClearDecision,
-                5 => SearchCommand::Cancel,
+            match page.dice.below(4) {
+                0 => page.send(SearchCommand::FindDecision(outcome.clone(), 1)),
+                1 => page.send(SearchCommand::ClearDecision),
+                2 => page.send(SearchCommand::Cancel),
                 _ => {
                     page.send(RulesCommand::Unfold(Some(Row::Switch(Rule::VoteOnce))));
                     page.send(RulesCommand::FindOut);
+                    assert!(is_judging(&page) && !page.model.searches().finds_decision(), "seed {seed}");
                     page.send(Command::ShowTab(SideTab::WhatIf));
-                    find_future("no node leads for 100 ms")
+                    page.send(SearchCommand::FindDecision(outcome.clone(), 1));
                 }
-            };
-            page.send(command);
+            }
             let ms = page.dice.below(300);
             page.wait(ms as f64);
-            let searches = page.model.searches();
-            let unfinished = searches.futures.all.iter().filter(|it| it.outcome.is_none());
-            assert!(unfinished.count() <= usize::from(searches.finds_future()), "seed {seed}");
-            assert!(page.searchers.is_empty() || searches.finds_future() || searches.finds_decision());
+            assert!(!is_judging(&page), "seed {seed}");
+            assert!(page.searchers.is_empty() || page.model.searches().finds_decision(), "seed {seed}");
         }
-        page.send(find_future("no node leads for 100 ms"));
-        page.wait_until("the end of the search", |page| !page.model.searches().finds_future());
-        let outcome = &page.model.searches().futures.all[0].outcome;
-        assert!(matches!(outcome, Some(FutureOutcome::Found(_))), "seed {seed}: {outcome:?}");
+        page.send(SearchCommand::FindDecision(outcome, 1));
+        page.wait_until("a result of the search", |page| page.model.searches().decision.report.tried > 0);
+        page.send(SearchCommand::Cancel);
         assert!(page.searchers.is_empty());
         let trial = page.model.searches().rules.trial.as_ref();
-        assert!(trial.is_none_or(|it| it.search == Search::Stopped), "seed {seed}");
+        assert!(trial.is_none_or(|trial| trial.search == Search::Stopped), "seed {seed}");
     }
 }
 

@@ -2,22 +2,22 @@
 
 use edits::{Cost, Effort, Finding, Searched, Stall, Verdict, Way};
 use page_protocol::{
-    ChangeCost, ChangeOfRaft, ChangeVerdict, ExhaustiveReport, FoundRun, SearchedRuns, SearchedStates, VerdictKind,
-    VerdictProgress,
+    ChangeCost, ChangeOfRaft, ChangeVerdict, FoundRun, SearchedRuns, SearchedStates, VerdictKind, VerdictProgress,
+    VerdictReport,
 };
 
 use super::without_rule::verdict_without;
 
 /// Returns the verdict, or `None` if `goes_on` has stopped the work.
 ///
-/// `goes_on` gets [`ExhaustiveReport::Judging`] many times a second, and [`ExhaustiveReport::Stalled`] once, as soon as a stall is known.
-pub fn judge_change(change: &ChangeOfRaft, mut goes_on: impl FnMut(ExhaustiveReport) -> bool) -> Option<ChangeVerdict> {
+/// `goes_on` gets [`VerdictReport::Judging`] many times a second, and [`VerdictReport::Stalled`] once, as soon as a stall is known.
+pub fn judge_change(change: &ChangeOfRaft, mut goes_on: impl FnMut(VerdictReport) -> bool) -> Option<ChangeVerdict> {
     let mut has_told_stall = false;
     let report = |effort: Effort<'_>| {
         let news = effort.stall.filter(|_| !std::mem::replace(&mut has_told_stall, true));
         let progress = VerdictProgress { doing: doing(effort.way).to_owned(), percent: (effort.done * 100.0) as u8 };
-        news.is_none_or(|stall| goes_on(ExhaustiveReport::Stalled(stuck(stall))))
-            && goes_on(ExhaustiveReport::Judging(progress))
+        news.is_none_or(|stall| goes_on(VerdictReport::Stalled(stuck(stall))))
+            && goes_on(VerdictReport::Judging(progress))
     };
     let verdict = match change {
         ChangeOfRaft::Edits(edits) => edits::judge(edits, report),
