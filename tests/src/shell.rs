@@ -11,9 +11,9 @@ use xtask::engines::Engine;
 /// The files of `tests/page` whose tests need only a page that is shown.
 const FILES: &[&str] = &[
     "accessible",
-    "alterations",
     "controls",
     "cut",
+    "deleting",
     "edits",
     "elections",
     "explanations",

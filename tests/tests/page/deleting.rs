@@ -1,6 +1,6 @@
 //! Deletes runs and restores them. No other button may appear under the pointer.
 
-use tests::{Page, eventually, wait_until};
+use tests::{Page, drive, eventually, wait_until};
 
 use crate::tidying::new_queue;
 use crate::time::{back_to_now, look, now_us, past, presses};
@@ -23,8 +23,12 @@ fn stays_under_the_pointer(page: &Page, button: &str, act: impl FnOnce()) {
     assert_eq!(pressed, does, "another button is now in the place of {button}");
 }
 
-/// Needs a page without branches.
-pub(crate) fn a_click_twice_deletes_no_branch_and_what_is_deleted_comes_back(page: &Page) {
+#[test]
+fn a_deleted_branch_comes_back() {
+    drive("?nodes=3", a_click_twice_deletes_no_branch_and_what_is_deleted_comes_back);
+}
+
+fn a_click_twice_deletes_no_branch_and_what_is_deleted_comes_back(page: &Page) {
     page.leader_within(5.0);
     new_queue(page);
     let then = now_us(page);

@@ -1,7 +1,6 @@
 //! Tests of the page in a real browser. Every test has a new site address, and a cluster of its own.
 
 mod accessible;
-mod alterations;
 mod belongings;
 mod bench;
 mod causes;

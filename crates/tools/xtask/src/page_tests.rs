@@ -11,9 +11,9 @@ use crate::tools;
 
 /// The tests that walk through a main feature as a person does. They need neither a service worker nor a split module.
 pub const JOURNEYS: &[&str] = &[
-    "alterations::branches_are_deleted_restored_and_altered",
     "controls::five_nodes_are_crashed_paused_partitioned_and_loaded",
     "dares::the_filled_button_leads_to_a_lost_item_and_its_comparison_is_a_link",
+    "deleting::a_deleted_branch_comes_back",
     "edits::a_typed_line_gets_its_verdict_its_run_and_a_link",
     "elections::only_a_majority_elects_a_leader_and_answers_reads",
     "engines::a_visit",

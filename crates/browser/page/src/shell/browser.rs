@@ -323,11 +323,6 @@ pub(crate) fn prefers_reduced_motion() -> bool {
     match_media("(prefers-reduced-motion: reduce)")
 }
 
-/// Reports whether the window is so narrow that the panels stand below each other.
-pub(crate) fn is_narrow() -> bool {
-    match_media("(max-width: 899px)")
-}
-
 /// Reports whether the main pointer is a finger.
 pub(crate) fn is_touch() -> bool {
     match_media("(pointer: coarse)")

@@ -16,5 +16,4 @@ pub mod ring;
 pub mod rules;
 pub mod settings;
 pub mod stage;
-pub mod what_if;
 pub mod why;

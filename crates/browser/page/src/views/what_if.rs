@@ -1,9 +1,7 @@
-//! The panel *What if…*: what else could have happened in an episode, and the tools that ask further.
+//! The panel *What if…*: what else could have happened in an episode, and when its outcome was decided.
 
-pub(crate) mod alterations;
 mod decision;
 pub(crate) mod side_by_side;
-mod tools;
 pub(crate) mod without_rule;
 
 use leptos::prelude::*;
@@ -13,7 +11,7 @@ use story::requests::{EpisodeRequest, Offer, Passage};
 use story::what_if::{Change, Hindrance, Kind};
 use web_sys::{Event, KeyboardEvent};
 
-use self::tools::Tools;
+use self::decision::WhenDecided;
 use super::share::episode_link::episode_options;
 use crate::model::Command;
 use crate::shell::host::{model, send};
@@ -142,9 +140,8 @@ impl Offers {
             let (was_open, is_open) = (before.is_some(), run.is_some());
             let goes_on = matches!(subject.get(), Some((_, Some((_, None)), _)));
             untrack(|| {
-                // A new action or another run needs the place for its story, unless a person works with the tools.
-                if (goes_on || run != before) && was_open && is_open && browser::find(".what-if-tools[open]").is_none()
-                {
+                // A new action or another run needs the place for its story, unless a person asks when it was decided.
+                if (goes_on || run != before) && was_open && is_open && browser::find(".when-decided[open]").is_none() {
                     return send(Command::ShowTab(SideTab::Story));
                 }
                 // A replay would go on to the next episode.
@@ -244,6 +241,6 @@ pub(super) fn WhatIfPanel() -> impl IntoView {
                 {text(move |_| offers.hindrance.get())}
             </p>
         </div>
-        <Tools />
+        <WhenDecided />
     }
 }

@@ -22,8 +22,6 @@ pub(crate) struct QuestionViews {
     /// What stands above the story of a run with a changed rule, and what stands below it.
     pub(crate) run_verdict: fn() -> AnyView,
     pub(crate) run_actions: fn() -> AnyView,
-    /// The notice about what is altered in the shown run.
-    pub(crate) notices: fn() -> AnyView,
     pub(crate) editor: fn() -> AnyView,
     /// The content of *Learn*.
     pub(crate) gallery: fn() -> AnyView,

@@ -11,7 +11,6 @@ use crate::shell::learn::learning::learning;
 use crate::shell::signals::signals;
 use crate::shell::site_data::ask_a_person;
 use crate::state::notices::Notice;
-use crate::views::asking::question_views;
 use crate::views::common::notice::dismissible;
 use crate::views::common::widgets::{act, flag, text};
 use crate::views::rules::MissingRule;
@@ -37,7 +36,6 @@ pub(crate) fn Notices() -> impl IntoView {
     });
     view! {
         <ViolationNotice />
-        {question_views::slot(|views| (views.notices)())}
         <MissingRule />
         <StorageNotice />
         <LinkToCopy />

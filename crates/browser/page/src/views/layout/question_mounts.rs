@@ -15,7 +15,6 @@ use crate::views::rules::{RunActions, RunGuide, RunVerdict};
 use crate::views::save_page;
 use crate::views::share::episode_link::{self, LinkDialog};
 use crate::views::share::picture::{self, PictureDialog};
-use crate::views::what_if::alterations::{AlterDialog, AlteredNotice};
 use crate::views::what_if::side_by_side::SideBySide;
 use crate::views::what_if::{WhatIfPanel, without_rule};
 
@@ -31,7 +30,6 @@ pub(crate) fn mount() {
             view! {
                 <PictureDialog />
                 <GivenLogsDialog />
-                <AlterDialog />
                 <LinkDialog />
                 <SideBySide />
                 <LicencesDialog />
@@ -61,6 +59,5 @@ pub(crate) fn mount() {
             }
             .into_any()
         },
-        notices: || view! { <AlteredNotice /> }.into_any(),
     });
 }

@@ -7,20 +7,23 @@ use web_sys::Event;
 use crate::model::searches::{Decision, SearchCommand, Searches};
 use crate::shell::browser;
 use crate::shell::host::send;
+use crate::shell::signals::signals;
+use crate::state::folds::Part;
 use crate::views::common::folding;
 use crate::views::common::widgets::{self, Flag, Text, act, clock, item, list, with_searches};
 
 /// How far a person can look back, in seconds.
 const SECONDS: [u8; 4] = [2, 5, 10, 30];
 
-/// The whole section.
+/// The whole section. It is folded on the simple stage.
 #[component]
 pub(crate) fn WhenDecided() -> impl IntoView {
+    let is_open: Flag = Box::new(|| signals().unfolded.get().has(Part::Tools));
     view! {
-        <div class="decision" role="group" aria-labelledby="decision-title">
-            {form()}
-            {result()}
-        </div>
+        <details class="when-decided" open=is_open>
+            <summary>"When was it decided?"</summary>
+            <div class="decision">{form()}{result()}</div>
+        </details>
     }
     .into_any()
 }
@@ -81,7 +84,6 @@ fn form() -> AnyView {
     let button: Text = Box::new(move || if is_running() { "Cancel" } else { "Find out" }.to_owned());
     let refusal: Text = Box::new(|| with_decision(|it| it.refusal.clone()));
     view! {
-        <h3 id="decision-title">"When was it decided?"</h3>
         <p class="decision-note" hidden=some>
             "This run has no outcome to ask about yet: no election, no lost push and no violated guarantee."
         </p>

@@ -57,9 +57,7 @@ impl Tool {
                 "Set up logs",
                 "Can these logs occur? Who can be elected, and which entries are safe to apply?",
             ],
-            Tool::WhatIf => {
-                ["what-if", "What if…", "Change a nextIndex, cut a log, or let a removed leader step down early"]
-            }
+            Tool::WhatIf => ["what-if", "What if…", "Replay an episode with one small change, and see how it ends."],
             Tool::OwnRaft => ["own-raft", "Your own Raft…", "Check the logs of your own implementation."],
             Tool::WriteLesson => {
                 ["write-lesson", "Write a lesson", "Turn a run into steps and questions for a course."]

@@ -1,3 +1,0 @@
-//! *What if…*: alterations.
-
-pub mod alterations;
