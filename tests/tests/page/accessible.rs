@@ -1,14 +1,14 @@
 //! Checks names, roles and contrasts with axe-core.
 
 use serde_json::Value;
-use tests::{Page, drive, eventually};
+use tests::{Page, drive};
 
 use crate::learning::says;
 use crate::opening::recorder_is_there;
 use crate::rules::unfold;
 use crate::simple_layout::first_screen;
 use crate::slow_motion::set_pace;
-use crate::time::{look, now_us, presses};
+use crate::time::{look, now_us};
 
 /// Returns the serious problems, each with its first elements.
 pub(crate) fn serious(page: &Page, axe: &str) -> Value {
@@ -50,11 +50,7 @@ fn nothing_serious_is_found_in_any_mode() {
             well("in the past");
             page.eval("document.querySelector('[data-node=\"3\"]').click()");
             page.shows_within(10.0, ".mode", "Branch");
-            presses(page, "compare 0");
-            eventually(10.0, "a comparison", || {
-                page.eval("return !!document.querySelector('.comparison')").as_bool().filter(|is_there| *is_there)
-            });
-            well("comparing");
+            well("in a branch");
             for (opens, dialog) in [("[aria-label=Help]", "help"), (".verdict", "guarantees")] {
                 page.eval(&format!("document.querySelector('{opens}').click()"));
                 well(dialog);

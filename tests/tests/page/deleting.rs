@@ -36,14 +36,13 @@ fn a_click_twice_deletes_no_branch_and_what_is_deleted_comes_back(page: &Page) {
     page.choose(1, "Crash");
     wait_until(10.0, "a branch", || runs(page).contains("Branch 1"));
     // The list has the branch before the page shows it, and a click on a disabled button is lost.
-    wait_until(10.0, "the buttons of the branch", || page.text("[data-do='compare 0']:enabled") == "Compare");
-    let shown = past(page);
-    stays_under_the_pointer(page, "[data-do='compare 0']", || {
-        page.click("[data-do='compare 0']");
-        wait_until(10.0, "a comparison", || !page.text(".comparison").is_empty());
+    wait_until(10.0, "the buttons of the branch", || page.text("[data-do='delete 1']:enabled") == "Delete");
+    let end = past(page)["end_us"].clone();
+    stays_under_the_pointer(page, "[data-do=extend]", || {
+        page.click("[data-do=extend]");
+        wait_until(10.0, "a longer branch", || past(page)["end_us"] != end);
     });
-    page.click("[data-do='compare 0']");
-    assert!(runs(page).contains("Branch 1"));
+    let shown = past(page);
 
     page.click("[data-do='delete 1']");
     let said = eventually(10.0, "a notice", || {

@@ -79,19 +79,13 @@ fn of(nodes: usize) -> [usize; 3] {
     [nodes, nodes * (nodes - 1) / 2, nodes + 1]
 }
 
-/// Checks that a run of `nodes` nodes is shown on a page with `own` nodes, and that a person can act in it, compare it
-/// and return.
+/// Checks that a run of `nodes` nodes is shown on a page with `own` nodes, and that a person can act in it and return.
 fn is_shown(page: &Page, nodes: usize, own: usize) {
     let shown = eventually(20.0, "the run", || Some(past(page)).filter(|past| !past.is_null()));
     assert_eq!(shown["nodes"].as_array().unwrap().len(), nodes);
     wait_until(5.0, "the ring of the run", || shows(page) == of(nodes));
     let up = format!("{nodes} of {nodes}");
     page.counts_within(5.0, &up);
-    // Compares it with the live run.
-    presses(page, "compare 0");
-    if nodes != own {
-        page.shows_within(5.0, ".comparison", "exists");
-    }
     // Each of its nodes can be crashed in a branch.
     page.eval(&format!("document.querySelector('[data-node=\"{nodes}\"]').click()"));
     wait_until(5.0, "a branch", || {

@@ -95,9 +95,6 @@ fn of_all_that_is_shown() {
             page.choose(leader as u8, "Crash");
             page.shows_within(10.0, ".mode", "Branch");
             take("branch");
-            presses(page, "compare 0");
-            wait_until(10.0, "a comparison", || !page.text(".comparison").is_empty());
-            take("compare");
             presses(page, "show 0");
             back_to_now(page);
         });

@@ -256,7 +256,7 @@ fn decided_in(scenario: &Scenario) -> Option<Decided> {
 }
 
 #[test]
-fn simulated_runs_are_opened_changed_and_compared() {
+fn simulated_runs_are_opened_and_changed() {
     let decided = decided_by_one_message();
     drive("?nodes=3", |page| {
         page.leader_within(5.0);
@@ -306,11 +306,6 @@ fn an_election_goes_otherwise_with_one_message_dropped(page: &Page, decided: &De
     assert_eq!(look(page, asked.0)["hash"], kept);
     presses(page, &format!("show {branch}"));
     look(page, end_us);
-    // Compares both runs.
-    presses(page, &format!("compare {run}"));
-    let table =
-        eventually(5.0, "the comparison", || Some(page.text(".comparison")).filter(|text| text.contains("role")));
-    assert!(table.contains("leader"), "{table}");
     says(page, "name", "One vote lost");
     page.shows_within(5.0, ".runs", "One vote lost");
     presses(page, &format!("delete {branch}"));

@@ -204,8 +204,6 @@ pub enum FromRecorder {
     Verdict(Verdict),
     /// The rules of Raft in the shown run.
     Ablation(Ablation),
-    /// The comparison of the shown run with another one.
-    Comparison(Option<Comparison>),
     /// The messages in flight that a person can act on; `None` if that is impossible now.
     OnTheWay(Option<OnTheWay>),
     /// The differences from the instant that was shown before, in words.

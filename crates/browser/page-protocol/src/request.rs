@@ -17,8 +17,6 @@ pub enum Request {
     Undelete,
     /// Deletes permanently what was deleted so far.
     ForgetDeleted,
-    /// Shows another run beside the shown one; `None` ends the comparison.
-    Compare(Option<RunId>),
     /// Writes the epoch record and the saved runs again, because the site's data was cleared.
     RewriteFiles,
     /// Runs the shown branch for two more seconds.

@@ -211,21 +211,6 @@ pub struct Ablation {
     pub alterations: Vec<trace::Alteration>,
 }
 
-/// Two runs at one instant.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Comparison {
-    /// The other run.
-    pub run: RunId,
-    /// Its name.
-    pub name: String,
-    /// The instant.
-    pub at: Instant,
-    /// The differences: the member, the compared value, and what it is in the shown run and in the other one.
-    pub rows: Vec<(NodeId, String, String, String)>,
-    /// What the difference led to while both runs last, in a sentence; `None` if the runs have nothing in common.
-    pub outcome: Option<String>,
-}
-
 /// The messages in flight at the shown instant.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct OnTheWay {

@@ -250,7 +250,6 @@ fn send_still(recording: &mut Recording, file: LessonFile) {
 
 fn show_live(recording: &mut Recording) {
     recording.show(LIVE);
-    recording.compare(None);
     recording.look(None);
 }
 

@@ -272,7 +272,6 @@ impl Recorder {
                 self.recording.deleted.clear();
                 self.recording.view.panel_is_stale = true;
             }
-            Request::Compare(run) => self.recording.compare(run),
             Request::RewriteFiles => {
                 self.recording.rewrite_epoch_record();
                 self.files.save_runs_again();

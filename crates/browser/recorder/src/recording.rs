@@ -3,7 +3,6 @@
 mod ablation;
 mod branches;
 pub(crate) mod cluster_names;
-mod comparison;
 mod deleted_runs;
 mod earlier_commits;
 mod elections;
@@ -218,7 +217,6 @@ impl Recording {
         if self.runs.contains_key(&run) {
             self.view.run = run;
             self.rollback.confirmation = None;
-            self.view.compared = self.view.compared.filter(|other| *other != run);
             self.view.is_stale = true;
         }
     }

@@ -138,7 +138,7 @@ pub(crate) struct Head {
     pub(crate) hash: u64,
     /// How the timeline is displayed.
     pub(crate) look: timeline::Look,
-    /// The run that the shown one is compared with.
+    /// Only keeps its place in the format. Earlier releases could compare the shown run with this one, which now opens as an ordinary run.
     pub(crate) compared: Option<RunId>,
     /// For each branch, the messages in flight at its start. It is empty in files of earlier versions; then the tape of the first run
     /// provides them.

@@ -309,11 +309,6 @@ impl EventIndex {
         called.split_off(called.len().saturating_sub(count))
     }
 
-    /// Reports whether a client operation returned between two instants.
-    pub fn was_asked_between(&self, from: Instant, until: Instant) -> bool {
-        self.operations.until(until) > self.operations.until(from)
-    }
-
     /// Reports whether nothing but heartbeats and their answers has happened since an instant.
     pub fn is_quiet_since(&self, at: Instant) -> bool {
         self.informative.before(at) == self.informative.len()

@@ -26,8 +26,6 @@ const TERM: f64 = 22.0;
 const LANE_MIN: f64 = 15.0;
 const LANE: f64 = 24.0;
 const LANE_MAX: f64 = 110.0;
-/// The height of the line that names the compared run and its differences, in pixels.
-const TITLE: f64 = 22.0;
 const HEARTBEATS: f64 = 16.0;
 const VIOLATIONS: f64 = 13.0;
 
@@ -103,24 +101,6 @@ impl Layout {
         }
     }
 
-    /// Creates rows for a run that is compared with another one: terms, lanes and guarantees. All other rows are out of sight.
-    pub fn compared(members: &[NodeId]) -> Layout {
-        const NOWHERE: f64 = -10_000.0;
-        let term = OVERVIEW + AXIS + 4.0;
-        let lanes = term + TERM - 2.0;
-        let violations = lanes + members.len() as f64 * LANE + 2.0;
-        Layout {
-            clients: NOWHERE,
-            heartbeats: NOWHERE,
-            faults: NOWHERE,
-            violations,
-            height: violations + VIOLATIONS,
-            first_lane: lanes + LANE / 2.0,
-            lane_height: LANE,
-            ..Layout::new(members)
-        }
-    }
-
     /// Returns the same rows with this much room between the overview and the axis, in pixels.
     pub(crate) fn lowered(self, px: f64) -> Layout {
         Layout {
@@ -134,25 +114,6 @@ impl Layout {
             first_lane: self.first_lane + px,
             ..self
         }
-    }
-
-    /// Creates rows for the terms and lanes of the other run, from `top` on.
-    pub(crate) fn beside(members: &[NodeId], top: f64) -> Layout {
-        let term = top + TITLE;
-        let lanes = term + TERM - 2.0;
-        Layout {
-            axis: top,
-            term,
-            height: top + Layout::beside_px(members),
-            first_lane: lanes + LANE / 2.0,
-            lane_height: LANE,
-            ..Layout::new(members)
-        }
-    }
-
-    /// Returns the height of these rows, in pixels.
-    pub fn beside_px(members: &[NodeId]) -> f64 {
-        TITLE + TERM + members.len() as f64 * LANE + 4.0
     }
 
     /// Returns the members from top to bottom.

@@ -32,7 +32,7 @@ pub use event_index::{
 pub use layout::{LEFT, Layout, OVERVIEW, RIGHT};
 pub use likelihood::{Estimate, LIKELIHOOD_ROW, Likelihood};
 pub use page_protocol::{AxisMode, Kinds};
-pub use paint::{RunLine, paint, paint_beside, paint_runs};
+pub use paint::{RunLine, paint, paint_runs};
 pub use run_tree::{ROWS_MAX, RunTree};
 pub use scene::{Hit, Jump, Look, Scene};
 pub use subject::Subject;

@@ -96,41 +96,7 @@ pub fn paint(
     let shapes = painter.shapes;
     scene.shapes = shapes;
     scene.brush = brush;
-    scene.bottom = height;
     scene.overview = Some(scene.tree.span(event_index));
-    scene.axis = Some(axis);
-}
-
-/// Draws another run below the one that was painted last, on the same axis: its leaders and the messages between its
-/// nodes. The pointer finds nothing in it.
-pub fn paint_beside(
-    surface: &mut impl Surface,
-    palette: &Palette,
-    event_index: &EventIndex,
-    scene: &mut Scene,
-    (width, now): (f64, Instant),
-    title: &str,
-) {
-    let Some(axis) = scene.axis.take() else { return };
-    let top = scene.bottom;
-    let layout = Layout::beside(event_index.members(), top);
-    let mut painter = Painter::new(surface, palette, event_index, scene, layout, &axis, (width, now));
-    let height = painter.layout.height;
-    painter.surface.rectangle(Pen::new(&palette.accent).faded(0.08), [0.0, top, width, 18.0]);
-    painter.text_within(Pen::new(&palette.ink), title, 10.0, top + 13.0, width - 20.0);
-    painter.node_names();
-    painter.surface.clip(Some([painter.left, top, (width - painter.left - RIGHT).max(0.0), height - top]));
-    painter.terms();
-    painter.lanes();
-    painter.messages();
-    painter.marks();
-    painter.draw_diamonds();
-    painter.labels();
-    if let Some(playhead) = painter.drawn_playhead() {
-        let x = painter.x(playhead).round();
-        painter.surface.rectangle(Pen::new(&palette.accent), [x, top + 18.0, 1.5, height - top - 18.0]);
-    }
-    painter.surface.clip(None);
     scene.axis = Some(axis);
 }
 

@@ -34,8 +34,6 @@ pub struct Scene {
     pub viewport: Viewport,
     /// The height of the picture, in pixels. The rows can need more.
     pub height_px: f64,
-    /// The height of the compared run below it, in pixels; 0 if there is none.
-    pub beside_px: f64,
     /// How time is arranged.
     pub mode: AxisMode,
     /// The hidden kinds of events.
@@ -69,8 +67,6 @@ pub struct Scene {
     /// The time that its overview spans. A click there refers to what is visible, although the run grows.
     pub(crate) overview: Option<(Instant, Instant)>,
     pub(crate) brush: [f64; 2],
-    /// The bottom of that picture.
-    pub(crate) bottom: f64,
 }
 
 /// The part of a view that a link contains.
@@ -139,7 +135,6 @@ impl Scene {
             translator: Translator::default(),
             viewport: Viewport::new(),
             height_px: 0.0,
-            beside_px: 0.0,
             mode: AxisMode::Real,
             hidden: Kinds::default(),
             hidden_nodes: Vec::new(),
@@ -158,18 +153,13 @@ impl Scene {
             axis: None,
             overview: None,
             brush: [0.0; 2],
-            bottom: 0.0,
         }
     }
 
     /// Returns the positions of the rows.
     pub fn layout(&self, members: &[NodeId]) -> Layout {
         let above_px = self.likelihood_px();
-        if self.beside_px > 0.0 {
-            Layout::compared(members).lowered(above_px)
-        } else {
-            Layout::filling(members, self.height_px - above_px).lowered(above_px)
-        }
+        Layout::filling(members, self.height_px - above_px).lowered(above_px)
     }
 
     /// Returns the height of the row of the likelihood, in pixels; 0 if there is none.

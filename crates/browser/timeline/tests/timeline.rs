@@ -207,21 +207,6 @@ fn messages_end_as_reported() {
     assert_eq!(end(3, 395), FlightEnd::Down, "its receiver crashed before it arrived");
 }
 
-/// The compared run is drawn below the shown one, and is not covered by it.
-#[test]
-fn a_smaller_run_is_drawn_below_a_larger_one() {
-    let (event_index, other) = (run(), EventIndex::new(vec![ONE]));
-    let mut scene = scene(&event_index);
-    scene.beside_px = timeline::Layout::beside_px(other.members());
-    let (mut svg, palette) = (timeline::Svg::new(WIDTH, 600.0), Palette::default());
-    paint(&mut svg, &palette, &event_index, &mut scene, WIDTH, event_index.last());
-    timeline::paint_beside(&mut svg, &palette, &other, &mut scene, (WIDTH, event_index.last()), "beside it");
-    let svg = svg.finish();
-    let title = svg.lines().find(|line| line.contains(">beside it<")).unwrap();
-    let y: f64 = title.split("y=\"").nth(1).unwrap().split('"').next().unwrap().parse().unwrap();
-    assert!(y > timeline::Layout::compared(event_index.members()).height, "{title}");
-}
-
 /// The pointer finds things where they were painted.
 #[test]
 fn the_pointer_finds_what_is_painted() {

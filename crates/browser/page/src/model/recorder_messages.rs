@@ -98,7 +98,6 @@ impl Model {
             | FromRecorder::Retained(_)
             | FromRecorder::Verdict(_)
             | FromRecorder::Ablation(_)
-            | FromRecorder::Comparison(_)
             | FromRecorder::OnTheWay(_)
             | FromRecorder::Changed(_)
             | FromRecorder::Confirmation(_)

@@ -5,8 +5,8 @@ mod flight_tests;
 
 use node::protocol::Arriving;
 use page_protocol::{
-    Ablation, Clusters, Comparison, Confirmation, ElectionAccount, FromRecorder, LIVE, LineUses, OnTheWay, Progress,
-    Retained, RunSummary, TimelineView, Tip, Verdict,
+    Ablation, Clusters, Confirmation, ElectionAccount, FromRecorder, LIVE, LineUses, OnTheWay, Progress, Retained,
+    RunSummary, TimelineView, Tip, Verdict,
 };
 use raft_core::Instant;
 use story::flights::Flights;
@@ -24,8 +24,6 @@ pub struct Panel {
     pub verdict: Verdict,
     /// The rules of Raft in the shown run.
     pub ablation: Ablation,
-    /// The comparison of the shown run with another one.
-    pub comparison: Option<Comparison>,
     /// The messages in flight that can be changed. `None` while time runs in the present.
     pub on_the_way: Option<OnTheWay>,
     /// What changed since the instant that was shown before.
@@ -77,7 +75,6 @@ impl Panel {
             FromRecorder::Retained(retained) => self.retained = retained,
             FromRecorder::Verdict(verdict) => self.verdict = verdict,
             FromRecorder::Ablation(ablation) => self.ablation = ablation,
-            FromRecorder::Comparison(comparison) => self.comparison = comparison,
             FromRecorder::OnTheWay(on_the_way) => self.on_the_way = on_the_way,
             FromRecorder::Changed(changed) => self.changed = changed,
             FromRecorder::Uses(uses) => self.uses = Some(uses),

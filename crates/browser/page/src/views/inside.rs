@@ -54,7 +54,6 @@ pub(crate) fn Inside() -> impl IntoView {
     });
     let title = text(|model| match signals().selected.get() {
         _ if signals().side_tab.get() != SideTab::Inside => String::new(),
-        Selection::Leader if compares(model) => "Comparison".to_owned(),
         selection => selection.title(model.shown()),
     });
     let body = move || match subject.get() {
@@ -99,7 +98,6 @@ fn subject(model: &Model) -> Subject {
     }
     signals().changes.track();
     match signals().selected.get() {
-        Selection::Leader if compares(model) => Subject::Nothing,
         Selection::Leader => model.shown().leader().map_or(Subject::Cluster, |leader| Subject::Node(leader.id)),
         Selection::Node(id) => Subject::Node(id),
         Selection::Entry(id, index) => Subject::Entry(id, index),
@@ -113,10 +111,4 @@ fn subject(model: &Model) -> Subject {
             )
         }
     }
-}
-
-/// Reports whether two runs are compared.
-fn compares(model: &Model) -> bool {
-    signals().panel.track();
-    model.panel().comparison.is_some()
 }

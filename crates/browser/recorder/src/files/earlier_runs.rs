@@ -50,7 +50,7 @@ fn section_before<'a>(recording: &'a Recording, next: &'a Run) -> Option<(SavedR
     let runs = with_ancestors(recording, last)?;
     let ends: Vec<Instant> = runs[1..].iter().map(|run| run.left()).chain([left]).collect();
     let inputs = [Instant(0), with_senders(runs[0], ends[0])];
-    let mut saved = saved_tree(recording, &runs, (last.id, left), None, inputs);
+    let mut saved = saved_tree(recording, &runs, (last.id, left), inputs);
     saved.head.notes.retain(|(at, _)| *at <= ends[0]);
     end_branches(&mut saved, &ends[1..]);
     for branch in &mut saved.head.branches {

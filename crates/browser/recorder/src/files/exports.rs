@@ -430,11 +430,9 @@ fn story_begins(recording: &Recording, run: &Run) -> Instant {
 
 /// Creates a link that opens the page with this view.
 fn link_export(recording: &Recording, run: &Run, at: Instant) -> Export {
-    // The link contains the first run up to the start of the first branch, and half a second more. With a comparison, it has to contain the
-    // first run up to the shown instant.
+    // The link contains the first run up to the start of the first branch, and half a second more.
     let root_at = recording.root_at(run, at);
-    let last = if recording.view.compared.is_some() { at } else { root_at };
-    let until = Instant(last.0.saturating_add(500_000));
+    let until = Instant(root_at.0.saturating_add(500_000));
     let tries = LINK_US
         .iter()
         .map(|us| Instant(root_at.0.saturating_sub(*us)))

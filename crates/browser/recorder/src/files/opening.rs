@@ -71,7 +71,6 @@ impl OpenedRuns {
         }
         if let Some((head, _)) = &mut self.saved {
             head.shown.0 += count;
-            head.compared = head.compared.map(|run| RunId(run.0 + count));
         }
         self.runs.splice(..0, earlier.runs);
         self.is_cut |= earlier.is_cut;
@@ -219,8 +218,6 @@ pub(crate) fn add_opened(recording: &mut Recording, name: &str, opened: OpenedRu
         recording.runs.insert(run.id, run);
     }
     (recording.view.run, recording.view.at) = (RunId(first + shown), Some(opened.at));
-    let compared = opened.saved.as_ref().and_then(|(head, _)| head.compared);
-    recording.view.compared = compared.map(|run| RunId(first + run.0));
     recording.view.is_stale = true;
     recording.drop_old_computed_runs();
     if opened.is_cut {

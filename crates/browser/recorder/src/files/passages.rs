@@ -40,7 +40,7 @@ pub(crate) fn link_to_passage(
     ends.extend(what_if.map(|(_, branch)| branch.end()));
 
     let inputs = [root_from, with_senders(root, root_until)];
-    let mut saved = saved_tree(recording, &runs, (shown.id, until), None, inputs);
+    let mut saved = saved_tree(recording, &runs, (shown.id, until), inputs);
     saved.head.look = timeline::Look::default();
     saved.head.notes.retain(|(at, _)| (from..=until).contains(at));
     end_branches(&mut saved, &ends[1..]);

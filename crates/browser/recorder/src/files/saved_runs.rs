@@ -26,7 +26,7 @@ const BRANCHES_BYTES_MAX: usize = 64 * 1024 * 1024;
 /// added, each tape can exceed its limit by the size of the segment.
 pub const OPENED_BYTES_MAX: usize = TAPE_BYTES_MAX + BRANCHES_BYTES_MAX + (BRANCHES_MAX + 1) * 1024 * 1024;
 
-/// Returns the data that reopens a run at an instant, including the runs that it continues from and the one that it is compared with.
+/// Returns the data that reopens a run at an instant, including the runs that it continues from.
 /// Of the first run, it contains the part between `from` and `until`. Returns `None` if a run that it continues from was deleted.
 pub(crate) fn saved_run(
     recording: &Recording,
@@ -37,18 +37,8 @@ pub(crate) fn saved_run(
 ) -> Option<SavedRun> {
     // The live run can continue from another one, but its own tape is enough to rebuild it. Earlier instants are on the other's tape.
     let shown = if run.branch.is_some() { run } else { recording.run_at(run, at) };
-    let mut runs = with_ancestors(recording, shown)?;
-    let compared = recording.view.compared.and_then(|id| recording.runs.get(&id));
-    let compared = compared.and_then(|other| Some((other.id, with_ancestors(recording, other)?)));
-    // A file has one first run. A run that does not lead back to it cannot be included.
-    let compared = compared.filter(|(_, others)| others.first().map(|run| run.id) == runs.first().map(|run| run.id));
-    let compared = compared.map(|(id, others)| {
-        runs.extend(others);
-        id
-    });
-    runs.sort_by_key(|run| (run.branch.is_some(), run.id));
-    runs.dedup_by_key(|run| run.id);
-    Some(saved_tree(recording, &runs, (shown.id, at), compared, [from, until]))
+    let runs = with_ancestors(recording, shown)?;
+    Some(saved_tree(recording, &runs, (shown.id, at), [from, until]))
 }
 
 /// Returns a run after all runs that it continues from. The first one is saved with its node inputs.
@@ -69,7 +59,6 @@ pub(super) fn saved_tree(
     recording: &Recording,
     runs: &[&Run],
     (shown, at): (RunId, Instant),
-    compared: Option<RunId>,
     [from, until]: [Instant; 2],
 ) -> SavedRun {
     let root = runs[0];
@@ -113,7 +102,7 @@ pub(super) fn saved_tree(
             at,
             hash: recording.hash_at(is_shown, at),
             look: recording.timeline.scene.look(),
-            compared: compared.map(position),
+            compared: None,
             frames: frames.collect(),
             never_guess: never_guess.collect(),
         },

@@ -41,7 +41,6 @@ impl Learning {
     pub(super) fn discard_lesson_run(&mut self, recording: &mut Recording) {
         if let Some((start, open)) = self.untouched_lesson_start(recording).zip(self.open.as_ref()) {
             recording.runs.retain(|id, _| *id != start && Some(*id) != open.run && !open.recorded.contains_key(id));
-            recording.view.compared = recording.view.compared.filter(|other| recording.runs.contains_key(other));
             if recording.view.run == start {
                 recording.view.run = LIVE;
             }
@@ -74,7 +73,6 @@ impl Learning {
         recording.adopt_lesson_runs();
         recording.runs.insert(id, run);
         recording.show(id);
-        recording.compare(None);
     }
 }
 

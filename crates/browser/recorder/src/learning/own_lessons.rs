@@ -108,7 +108,6 @@ impl Learning {
         };
         self.hide_recorded_runs_after(recording, open.next_prediction());
         recording.show(id);
-        recording.compare(None);
         true
     }
 

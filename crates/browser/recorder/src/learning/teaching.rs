@@ -202,12 +202,8 @@ fn findings_at(recording: &Recording, at: Instant) -> Findings {
 }
 
 /// Returns the parts of the run of a draft: none if that run is gone, and `None` if no part can have all steps.
-fn parts_of_draft(recording: &mut Recording, draft: &mut Draft) -> Option<Vec<SavedRun>> {
-    // A lesson has no compared run.
-    let compared = recording.view.compared.take();
-    let parts = run_of_draft(recording, draft).map_or(Some(Vec::new()), |run| parts_for(recording, run, draft));
-    recording.view.compared = compared;
-    parts
+fn parts_of_draft(recording: &Recording, draft: &mut Draft) -> Option<Vec<SavedRun>> {
+    run_of_draft(recording, draft).map_or(Some(Vec::new()), |run| parts_for(recording, run, draft))
 }
 
 /// Returns a short and a long part of a run that have all steps. Fills in what the draft needs to know of the run.

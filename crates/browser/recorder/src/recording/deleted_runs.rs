@@ -18,7 +18,6 @@ pub(crate) struct Deleted {
     pub(crate) runs: Vec<Run>,
     shown: RunId,
     pub(crate) at: Option<Instant>,
-    pub(crate) compared: Option<RunId>,
     /// Whether a person wanted to restore it while there were too many runs. It is then restored before later deletions: those make room for it.
     awaits_room: bool,
     /// The number of runs before the deletion. It can be undone up to this number, even above the limit.
@@ -47,7 +46,6 @@ impl Recording {
             runs: Vec::new(),
             shown: self.view.run,
             at: self.view.at,
-            compared: self.view.compared,
             awaits_room: false,
             count_before: self.own_count(),
         };
@@ -83,9 +81,6 @@ impl Recording {
             let parent = taken.branched_from.map(|(parent, _)| parent);
             self.view.run = parent.filter(|parent| self.runs.contains_key(parent)).unwrap_or(LIVE);
         }
-        // A run is never compared with itself.
-        let shown = self.view.run;
-        self.view.compared = self.view.compared.filter(|other| *other != run && *other != shown);
         into.push(taken);
     }
 
@@ -104,12 +99,11 @@ impl Recording {
                 self.own_count()
             ));
         }
-        let Deleted { runs, shown, at, compared, awaits_room: _, count_before: _ } = deleted;
+        let Deleted { runs, shown, at, awaits_room: _, count_before: _ } = deleted;
         self.runs.extend(runs.into_iter().map(|run| (run.id, run)));
         if self.runs.contains_key(&shown) {
             (self.view.run, self.view.at) = (shown, at);
         }
-        self.view.compared = compared.filter(|other| self.runs.contains_key(other));
         self.view.is_stale = true;
     }
 

@@ -440,7 +440,8 @@ impl Recording {
         ended.id = before;
         "Live, before".clone_into(&mut ended.name);
         self.runs.insert(before, ended);
-        (self.view.run, self.view.at, self.view.compared) = (LIVE, None, None);
+        self.view.run = LIVE;
+        self.view.at = None;
         self.refuse_checks("the cluster was rolled back in the meantime", |_| true);
         self.judgements = 0;
         self.rollback.clock_is_outdated = true;

@@ -41,8 +41,7 @@ impl Recording {
     /// Drops the oldest computed runs beyond their limit. A run stays while it is shown, or while another run continues
     /// from it.
     pub(crate) fn drop_old_computed_runs(&mut self) {
-        let is_needed =
-            |id: RunId| id == self.view.run || Some(id) == self.view.compared || self.forks_of(id).next().is_some();
+        let is_needed = |id: RunId| id == self.view.run || self.forks_of(id).next().is_some();
         let spare = self.runs.values().rev().filter(|run| run.is_recomputable());
         let spare = spare.map(|run| run.id).filter(|id| !self.is_empty_start(*id));
         let old: Vec<_> = spare.skip(COMPUTED_MAX).filter(|id| !is_needed(*id)).collect();

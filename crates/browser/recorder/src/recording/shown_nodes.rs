@@ -47,7 +47,7 @@ pub(crate) fn nodes(
             }
         }
         if let Some(earlier) = before.and_then(|nodes| nodes.iter().find(|node| node.id == *id)) {
-            let differ = differences(Some(earlier), Some(&shown)).into_iter();
+            let differ = differences(earlier, &shown).into_iter();
             shown.changed = differ.map(|(what, then, now)| format!("{what}: {then} → {now}")).collect();
         }
         shown
@@ -75,13 +75,8 @@ pub(crate) fn described(id: NodeId, node: &Node) -> ShownNode {
     }
 }
 
-/// Lists the differences between two states of a member: the property, its first value and its second value. A member can be missing in one of
-/// two compared runs.
-pub(crate) fn differences(one: Option<&ShownNode>, other: Option<&ShownNode>) -> Vec<(String, String, String)> {
-    let (Some(one), Some(other)) = (one, other) else {
-        let text = |node: Option<&ShownNode>| if node.is_some() { "exists" } else { "missing" }.to_owned();
-        return vec![("node".to_owned(), text(one), text(other))];
-    };
+/// Lists the differences between two states of a member: the property, its first value and its second value.
+fn differences(one: &ShownNode, other: &ShownNode) -> Vec<(String, String, String)> {
     if one.runs != other.runs {
         let text = |runs: bool| if runs { "running" } else { "crashed" }.to_owned();
         return vec![("state".to_owned(), text(one.runs), text(other.runs))];

@@ -1,12 +1,11 @@
-//! Sends the page the shown instant and everything that it displays around it: runs, verdict, comparison, timeline view and so on.
+//! Sends the page the shown instant and everything that it displays around it: runs, verdict, timeline view and so on.
 //!
 //! Each of these parts is sent only when it has changed.
 
 use node::Epoch;
 use node::protocol::{Arriving, MessageId};
 use page_protocol::{
-    Clusters, Comparison, FromRecorder, LIVE, OnTheWay, Progress, Retained, RunId, RunSummary, Shown, ShownNode,
-    Verdict,
+    Clusters, FromRecorder, LIVE, OnTheWay, Progress, Retained, RunId, RunSummary, Shown, ShownNode, Verdict,
 };
 use raft_core::{Instant, NodeId, Rules};
 use story::cluster::Cluster;
@@ -33,8 +32,6 @@ pub(crate) struct View {
     pub(crate) on_route: Option<page_protocol::Position>,
     /// The answer to the player's last move, until it is sent.
     pub(super) advanced: Option<FromRecorder>,
-    /// The run that the shown one is compared with.
-    pub(crate) compared: Option<RunId>,
     /// The selected message and its receiver.
     pub(super) grabbed: Option<(NodeId, MessageId)>,
     /// The shown messages that a move of the scenario delivers. No node has them yet, so no action reaches them.
@@ -43,7 +40,6 @@ pub(crate) struct View {
     pub(super) shown: Option<Shown>,
     /// The nodes that were shown before, to list what has changed since.
     pub(super) previous: Option<(RunId, Vec<ShownNode>)>,
-    pub(super) comparison: Option<Comparison>,
     /// The rules of Raft at the shown instant, if that is past.
     pub(super) rules: Rules,
     /// Whether the page has to get the shown instant again.
@@ -97,7 +93,6 @@ impl Recording {
             FromRecorder::Retained(self.retained(work.is_saved)),
             FromRecorder::Verdict(self.verdict()),
             FromRecorder::Ablation(self.ablation()),
-            FromRecorder::Comparison(self.view.comparison.clone()),
             FromRecorder::OnTheWay(self.on_the_way()),
             FromRecorder::Changed(self.changed()),
             FromRecorder::Confirmation(self.rollback.confirmation.clone()),
@@ -311,7 +306,8 @@ impl Recording {
                 self.choose(None);
             }
             self.timeline.show(None, end);
-            (self.view.previous, self.view.comparison, self.view.shown) = (None, None, None);
+            self.view.previous = None;
+            self.view.shown = None;
             self.out.push(FromRecorder::Shown(None));
             return;
         }
@@ -321,7 +317,6 @@ impl Recording {
         let scripted = add_scripted_messages(self.run_at(run, at), &mut shown);
         self.view.rules = self.rules_at(run, &moment);
         self.view.scripted = scripted;
-        self.view.comparison = self.comparison(at, &shown.nodes);
         self.timeline.show(Some(at), end);
         // An incomplete instant is shown again. It must not become the previous one of itself.
         if !self.is_incomplete() {

@@ -31,7 +31,6 @@ pub(crate) fn show_run(recording: &mut Recording, number: u32, text: &str, wante
     });
     if let Ok((id, at)) = added {
         recording.show(id);
-        recording.compare(None);
         recording.look(Some(at));
         recording.drop_old_computed_runs();
     }

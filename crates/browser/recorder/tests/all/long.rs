@@ -77,7 +77,6 @@ fn all(page: &mut Page, at_us: u64) {
     took(page, "a branch", ToRecorder::Act(UserAction::Crash(NodeId(1))));
     took(page, "a second act there", ToRecorder::Act(UserAction::Crash(NodeId(2))));
     for request in [
-        Request::Compare(Some(LIVE)),
         Request::Extend,
         Request::Export(ExportKind::Link),
         Request::Export(ExportKind::File),

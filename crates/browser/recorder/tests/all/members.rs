@@ -299,17 +299,6 @@ fn marks_explain_themselves_with_reason_and_source() {
 }
 
 #[test]
-fn a_comparison_names_other_voters() {
-    let mut page = in_files(grown());
-    page.look(500_000);
-    page.act(make([3], Outside));
-    page.look(2_000_000);
-    page.wants(Request::Compare(Some(page_protocol::LIVE)));
-    let panel = page.panel_text();
-    assert!(panel.contains("voters 1 2 instead of 1 2 3 4 5") && panel.contains("missing"), "{panel}");
-}
-
-#[test]
 fn all_exports_have_the_new_nodes_and_roles() {
     let mut page = eventful();
     look(&mut page, 4_000_000);

@@ -35,14 +35,12 @@ fn an_action_in_the_past_starts_a_branch_and_does_not_change_the_run() {
     // Instants before the start of the branch come from its parent.
     assert_eq!(page.look(3_000_000).run, RunId(1));
     assert_eq!(page.look_in(0, 4_000_000).hash, before.hash);
-    // The branch gets a name, a note and a comparison, and is deleted.
+    // The branch gets a name and a note, and is deleted.
     page.wants(Request::Show(RunId(1)));
     page.wants(Request::Rename("<b>What if</b>".to_owned()));
-    page.wants(Request::Compare(Some(LIVE)));
     page.wants(Request::Note("Look & see".to_owned()));
     let told = page.panel_text();
     assert!(told.contains("<b>What if</b>") && told.contains("Look & see"), "{told}");
-    assert!(told.contains("Comparison(Some"), "{told}");
     page.wants(Request::Delete(RunId(1)));
     assert!(!page.panel_text().contains("What if"));
     assert!(notices(&page.wants(Request::Delete(LIVE)))[0].contains("cannot be deleted"));
@@ -118,7 +116,6 @@ fn requests_about_missing_runs_and_messages_do_nothing() {
     for request in [
         Request::Show(RunId(99)),
         Request::Delete(RunId(9)),
-        Request::Compare(Some(RunId(7))),
         Request::Undelete,
         Request::CancelExport,
         Request::CancelOpening,

@@ -1,6 +1,6 @@
 //! Runs that are saved on one page and opened on another.
 
-use page_protocol::{COLOURS, ExportKind, FromRecorder, Gesture, LIVE, Request, ToRecorder};
+use page_protocol::{COLOURS, ExportKind, FromRecorder, Gesture, Request, ToRecorder};
 use raft_core::{Instant, NodeId};
 use recorder::{BUILD, ReplayedRun};
 use test_kit::page::{Page, notices, posted, shown};
@@ -19,9 +19,7 @@ fn a_run_of_any_number_of_nodes_is_shown_whole_on_any_page() {
     for (run, nodes) in [(3, 5), (7, 3), (1, 9), (9, 1)] {
         let mut page = page_of(nodes);
         page.open("run.ftqr", page_of(run).make(ExportKind::File));
-        let mut said = page.frame();
-        // The comparison with the live run lists the members that only one of the two has.
-        said.extend(page.wants(Request::Compare(Some(LIVE))));
+        let said = page.frame();
         assert_eq!(shown(&said).unwrap().nodes.len(), usize::from(run));
         assert_eq!(notices(&said), Vec::<&str>::new());
         let lanes = page.recording.panel().iter().find_map(|part| match part {
@@ -29,9 +27,6 @@ fn a_run_of_any_number_of_nodes_is_shown_whole_on_any_page() {
             _ => None,
         });
         assert_eq!(lanes, Some(usize::from(run)), "lanes, and timers that may be fired");
-        let panel = page.panel_text();
-        let strange = usize::from(run.abs_diff(nodes));
-        assert_eq!(panel.matches("exists").count(), strange, "{panel}");
     }
 }
 
@@ -145,7 +140,7 @@ fn pictures_of_the_present_the_past_and_a_branch_have_a_background() {
     assert_ne!(past, branch, "the branch is drawn");
 }
 
-/// This includes the current leader, faults that started before the part in the link, and the comparison.
+/// This includes the current leader, and faults that started before the part in the link.
 #[test]
 fn the_receiver_of_a_link_sees_what_its_sender_saw() {
     let mut page = page_of(3);
@@ -156,10 +151,9 @@ fn the_receiver_of_a_link_sees_what_its_sender_saw() {
     });
     page.look(2_900_000);
     page.act(UserAction::Crash(NodeId(1)));
-    page.look(2_950_000);
-    let said = page.wants(Request::Compare(Some(LIVE)));
+    let hash = page.look(2_950_000).hash;
     let picture = |page: &mut Page| page.make_text(ExportKind::Svg);
-    let there = (shown(&said).unwrap().hash, picture(&mut page));
+    let there = (hash, picture(&mut page));
     let link = page.make_text(ExportKind::Link);
     let mut reader = page_of(5);
     reader.open_link(&link);
@@ -170,5 +164,4 @@ fn the_receiver_of_a_link_sees_what_its_sender_saw() {
     for seen in ["Node 9 crashed", "term 1 · Node"] {
         assert_eq!((there.1.contains(seen), here.1.contains(seen)), (true, true), "{seen}");
     }
-    assert!(reader.panel_text().contains("Comparison(Some(Comparison { run: RunId(1)"), "{}", reader.panel_text());
 }

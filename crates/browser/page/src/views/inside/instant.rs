@@ -1,10 +1,9 @@
-//! The lower part of a card beside the unfolded timeline: the shown instant, with changes, messages in flight, notes, and the comparison with
-//! another run.
+//! The lower part of a card beside the unfolded timeline: the shown instant, with changes, messages in flight and notes.
 
 use leptos::html::Input;
 use leptos::prelude::*;
 use node::protocol::{Arriving, MessageAction};
-use page_protocol::{Comparison, ConfirmableAction, Request};
+use page_protocol::{ConfirmableAction, Request};
 use raft_core::{Instant, NodeId};
 use story::flights::Flight;
 
@@ -16,9 +15,7 @@ use crate::state::inside::selection::Selection;
 use crate::state::panel::Panel;
 use crate::views::asking;
 use crate::views::common::field;
-use crate::views::common::widgets::{
-    self, RequestButton, flag, item, panel_flag, panel_list, panel_text, pressed, request, text,
-};
+use crate::views::common::widgets::{self, flag, item, panel_flag, panel_list, panel_text, pressed, request, text};
 
 /// The whole panel.
 #[component]
@@ -39,7 +36,6 @@ pub(crate) fn InstantPanel() -> impl IntoView {
         cluster.moment.as_ref().map(|moment| moment.note.clone()).unwrap_or_default()
     });
     view! {
-        {panel_list(|panel| panel.comparison.clone().map(comparison).into_iter().collect())}
         <Changed />
         <OnTheWay />
         <div class="instant" role="group" aria-label="This instant" hidden=is_present()>
@@ -200,68 +196,6 @@ fn Changed() -> impl IntoView {
     }
 }
 
-/// The comparison of two runs.
-fn comparison(comparison: Comparison) -> widgets::Item {
-    let Comparison { run, name, at, rows, outcome } = comparison;
-    item(format!("{} {name} {} {rows:?}", run.0, at.0), move || {
-        let is_same = rows.is_empty();
-        view! {
-            <div class="comparison" role="region" aria-label="Comparison">
-                {outcome
-                    .map(|outcome| {
-                        view! {
-                            <p>
-                                <b>{outcome}</b>
-                            </p>
-                        }
-                    })}
-                <table>
-                    <caption>
-                        {format!("At {:.3} s ", seconds(at))}
-                        <RequestButton
-                            name="compare".to_owned()
-                            label="×"
-                            title="Close the comparison"
-                            does=Request::Compare(None)
-                        />
-                    </caption>
-                    <thead>
-                        <tr>
-                            <th>"node"</th>
-                            <th>"value"</th>
-                            <th>"here"</th>
-                            <th>{name}</th>
-                        </tr>
-                    </thead>
-                    <tbody>
-                        {is_same
-                            .then(|| {
-                                view! {
-                                    <tr>
-                                        <td colspan="4">"no difference at this instant"</td>
-                                    </tr>
-                                }
-                            })}
-                        {rows
-                            .into_iter()
-                            .map(|(node, what, here, there)| {
-                                view! {
-                                    <tr>
-                                        <td>{node.to_string()}</td>
-                                        <td>{what}</td>
-                                        <td>{here}</td>
-                                        <td>{there}</td>
-                                    </tr>
-                                }
-                            })
-                            .collect_view()}
-                    </tbody>
-                </table>
-            </div>
-        }
-    })
-}
-
 /// The notes of the shown run.
 #[component]
 fn Notes() -> impl IntoView {
@@ -297,8 +231,4 @@ fn Notes() -> impl IntoView {
             })}
         </div>
     }
-}
-
-fn seconds(at: Instant) -> f64 {
-    at.0 as f64 / 1e6
 }

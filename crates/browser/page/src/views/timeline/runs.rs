@@ -8,11 +8,10 @@ use wasm_bindgen::JsCast;
 use wasm_bindgen::prelude::Closure;
 use web_sys::ResizeObserver;
 
-use crate::model::{Command, Model};
+use crate::model::Model;
 use crate::shell::browser;
 use crate::shell::host::{model, send};
 use crate::shell::signals::signals;
-use crate::state::inside::selection::SideTab;
 use crate::state::panel::{self, Panel};
 use crate::views::common::dialog;
 use crate::views::common::widgets::{
@@ -124,24 +123,8 @@ fn shows_other_run(model: &Model) -> bool {
 #[component]
 fn Branch() -> impl IntoView {
     let is_live = || flag(|model| !shows_other_run(model));
-    // The run that the shown run branched from.
-    let parent = |panel: &Panel| {
-        panel.shown().filter(|run| run.id != LIVE).map(|run| run.branched_from.map_or(LIVE, |(parent, _)| parent))
-    };
     let does =
         |what: &'static str, run: Option<page_protocol::RunId>| run.map_or_default(|run| format!("{what} {}", run.0));
-    let is_compared = move |panel: &Panel| panel.comparison.as_ref().map(|comparison| comparison.run) == parent(panel);
-    let compare = act(move || {
-        let model = model();
-        let (parent, is_compared) = {
-            let panel = model.panel();
-            (parent(panel), is_compared(panel))
-        };
-        if !is_compared {
-            send(Command::ShowTab(SideTab::Inside));
-        }
-        send(Request::Compare(parent.filter(|_| !is_compared)));
-    });
     let delete = act(|| {
         let model = model();
         let run = model.shown().moment.as_ref().map(|moment| moment.run);
@@ -153,15 +136,6 @@ fn Branch() -> impl IntoView {
         <div class="group" role="group" aria-label="The branch that is shown">
             <button data-do="extend" disabled=is_live() data-word="extend" on:click=request(|| Request::Extend)>
                 "Extend 2 s"
-            </button>
-            <button
-                data-do=panel_text(move |panel| does("compare", parent(panel)))
-                disabled=is_live()
-                aria-pressed=panel_text(move |panel| pressed(parent(panel).is_some() && is_compared(panel)))
-                title="Show how it differs from the run that it branched from"
-                on:click=compare
-            >
-                "Compare"
             </button>
             <button
                 data-do=panel_text(move |panel| does(

@@ -123,7 +123,7 @@ fn attempt(recording: &Recording, tree: &Tree, from: Instant, previous: &[TreeFi
     part.runs.retain(|saved| runs.iter().any(|run| run.id == saved.id));
     let until = tree.ends[1];
     let shown = (root.id, until.min(recording.end_of(root)));
-    (part, saved_tree(recording, &runs, shown, None, [from, until]))
+    (part, saved_tree(recording, &runs, shown, [from, until]))
 }
 
 /// Returns the files of the trees. The previous files keep their space, and the newest tree is the first to get some of the rest.

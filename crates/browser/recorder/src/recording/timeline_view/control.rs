@@ -197,11 +197,10 @@ impl TimelineControl {
     /// Describes how the timeline is displayed, for its toolbar.
     pub(crate) fn view(&self, event_index: &EventIndex) -> TimelineView {
         let members = event_index.members();
-        let compared_px = (self.scene.beside_px > 0.0).then(|| Layout::compared(members).height + self.scene.beside_px);
         let usual = Layout::new(members);
         TimelineView {
-            height_px: compared_px.unwrap_or(usual.height) + self.scene.likelihood_px(),
-            squeezed_px: compared_px.unwrap_or(Layout::squeezed(members).height) + self.scene.likelihood_px(),
+            height_px: usual.height + self.scene.likelihood_px(),
+            squeezed_px: Layout::squeezed(members).height + self.scene.likelihood_px(),
             below_lanes_px: usual.height - usual.heartbeats,
             members: members.to_vec(),
             follows: self.scene.viewport.follows() && self.scene.playhead.is_none(),

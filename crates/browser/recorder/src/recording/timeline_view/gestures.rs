@@ -22,10 +22,6 @@ impl Recording {
 
     /// Handles a gesture on the timeline. `asks_for_instant` says whether the page waits for a person to point at an instant.
     pub(crate) fn gesture(&mut self, gesture: Gesture, asks_for_instant: bool) {
-        let is_escape = matches!(&gesture, Gesture::Key(key) if key.eq_ignore_ascii_case("escape"));
-        if is_escape && self.view.compared.is_some() {
-            return self.compare(None);
-        }
         let end = self.end_of(self.run_shown());
         let event_index = &self.runs[&self.view.run].event_index;
         if let Gesture::Move { x, y, .. } | Gesture::Press { x, y, .. } = gesture {

@@ -1,46 +1,26 @@
-//! Draws the timeline of the shown run, with the marks *ablated* and *altered* and the track of the compared run, also for picture files.
+//! Draws the timeline of the shown run, with the marks *ablated* and *altered*, also for picture files.
 
 use page_protocol::LIVE;
-use raft_core::Instant;
-use timeline::{LEFT, Layout, OVERVIEW, Pen, Scene, Surface};
+use timeline::{LEFT, OVERVIEW, Pen, Scene, Surface};
 
 use super::run_tree::lines;
 use crate::recording::Recording;
-use crate::run::Run;
 
 /// The height of the line of a picture file that names the rules that are off, in pixels.
 const CAPTION_PX: f64 = 20.0;
 
 impl Recording {
-    /// Returns the compared run, with its end and the title of its track.
-    fn second_track(&self) -> Option<(&Run, Instant, String)> {
-        let run = self.runs.get(&self.view.compared?)?;
-        let comparison = self.view.comparison.as_ref();
-        let outcome = comparison.and_then(|comparison| comparison.outcome.as_deref());
-        let outcome = outcome.unwrap_or("another cluster");
-        let title = match run.marks().join(", ").as_str() {
-            "" => format!("Compared with {} — {outcome}", run.name),
-            marks => format!("Compared with {} ({marks}) — {outcome}", run.name),
-        };
-        Some((run, self.end_of(run), title))
-    }
-
     /// Returns the height of a picture file, in CSS pixels.
     pub(crate) fn picture_height(&self) -> f64 {
         let run = self.run_shown();
-        let tracks = match self.second_track() {
-            Some((other, ..)) => {
-                Layout::compared(run.event_index.members()).height + Layout::beside_px(other.event_index.members())
-            }
-            None => self.timeline.height(run.event_index.members()),
-        };
+        let tracks = self.timeline.height(run.event_index.members());
         tracks + if run.label().is_some() { CAPTION_PX } else { 0.0 }
     }
 
-    /// Draws the shown run, the tree of runs, and the compared run below them.
+    /// Draws the shown run and the tree of runs.
     pub(crate) fn paint_tracks(&self, surface: &mut impl Surface, scene: &mut Scene, width: f64) {
-        let (run, palette, second) = (self.run_shown(), &self.timeline.palette, self.second_track());
-        scene.beside_px = second.as_ref().map_or(0.0, |(run, ..)| Layout::beside_px(run.event_index.members()));
+        let run = self.run_shown();
+        let palette = &self.timeline.palette;
         scene.tree = self.tree();
         scene.first_difference = run.first_difference().map(|first| first.at);
         timeline::paint(surface, palette, &run.event_index, scene, width, self.end_of(run));
@@ -48,9 +28,6 @@ impl Recording {
         if let Some(mark) = run.marks().last() {
             let x = if scene.left_px < LEFT { 1.0 } else { 10.0 };
             surface.text(Pen::new(&palette.warn), &scene.translator.text(mark), x, OVERVIEW - 1.0);
-        }
-        if let Some((run, end, title)) = second {
-            timeline::paint_beside(surface, palette, &run.event_index, scene, (width, end), &title);
         }
     }
 
