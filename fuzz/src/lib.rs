@@ -206,7 +206,7 @@ pub fn http_body(bytes: &[u8]) {
 /// Reads a lesson file, and its translation if one follows a line "and". It must have a title and a step, or be refused
 /// with a reason and the number of a line.
 pub fn lesson(bytes: &[u8]) {
-    let text = lessons::text_of(bytes);
+    let Ok(text) = lessons::text_of(bytes) else { return };
     let read = match text.split_once("\nand\n") {
         Some((original, translation)) => Lesson::read(original, Some(translation)),
         None => Lesson::read(&text, None),

@@ -27,11 +27,11 @@ fn main() -> ExitCode {
 }
 
 fn check_file(path: &str, shows: bool) -> Result<(), Box<dyn std::error::Error>> {
-    let text = text_of(&std::fs::read(path)?);
+    let text = text_of(&std::fs::read(path)?)?;
     // A file in the folder of another language translates the English file of the same name.
     let original = path.rsplit_once("/lessons/").and_then(|(folder, name)| {
         let english = std::fs::read(format!("{folder}/../en/lessons/{name}")).ok()?;
-        Some(text_of(&english)).filter(|english| *english != text)
+        text_of(&english).ok().filter(|english| *english != text)
     });
     let lesson = match original {
         Some(original) => Lesson::read(&original, Some(&text))?,

@@ -73,22 +73,16 @@ pub(crate) struct Line {
     pub(crate) text: String,
 }
 
-/// Returns the text of a file in UTF-8, UTF-16 or Windows-1252.
-pub fn text_of(bytes: &[u8]) -> String {
-    /// The characters of Windows-1252 from 0x80 to 0x9f. All others have their number in Unicode.
-    const WINDOWS: &str = "€ ‚ƒ„…†‡ˆ‰Š‹Œ Ž  ‘’“”•–—˜™š›œ žŸ";
-    let wide = |unit: fn([u8; 2]) -> u16| {
-        let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(unit).collect();
-        String::from_utf16_lossy(&units)
-    };
-    let narrow = |byte: &u8| {
-        let special = byte.checked_sub(0x80).and_then(|position| WINDOWS.chars().nth(position.into()));
-        special.unwrap_or(char::from(*byte))
-    };
-    match bytes {
-        [0xff, 0xfe, ..] | [_, 0, ..] => wide(u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, ..] => wide(u16::from_be_bytes),
-        _ => std::str::from_utf8(bytes).map_or_else(|_| bytes.iter().map(narrow).collect(), str::to_owned),
+/// Returns the text of a file in UTF-8, or in UTF-16 with a byte order mark.
+///
+/// # Errors
+/// The file has another encoding.
+pub fn text_of(bytes: &[u8]) -> Result<String, LessonError> {
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    let position = text.lines().position(|line| line.contains('\0') || is_malformed && line.contains('\u{fffd}'));
+    match position {
+        Some(position) => Err(LessonError::at(position + 1, "a character is not UTF-8; save the file as UTF-8")),
+        None => Ok(text.into_owned()),
     }
 }
 

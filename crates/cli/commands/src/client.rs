@@ -132,7 +132,7 @@ fn run_lines(session: &Session, patience: Duration, timeout: Option<Duration>) -
     // How long the cluster may be silent, and for how long it has been.
     let mut silence_max = timeout.unwrap_or(FIRST_ANSWER_MAX.max(patience));
     let mut silence = Duration::ZERO;
-    for line in system::Lines::of(stdin().lock()).map_err(unreadable)? {
+    for line in system::lines(stdin().lock()) {
         let line = line.map_err(unreadable)?;
         let line = command_line::without_comment(&line);
         if line.is_empty() {

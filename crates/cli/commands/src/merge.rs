@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 use serde_json::json;
-use server::system::Encoding;
 use sim::{CommitTimes, LeaderTime};
 
 use crate::exit::Exit;
@@ -181,6 +180,5 @@ fn read(file: &Path) -> Result<String, String> {
         bytes = files::read(file, BYTES_MAX).map_err(failed)?;
     }
     // The `>` of Windows PowerShell writes UTF-16.
-    let text = Encoding::detect(&bytes).decode(&bytes);
-    Ok(text.unwrap_or_else(|_| String::from_utf8_lossy_owned(bytes)))
+    Ok(encoding_rs::UTF_8.decode(&bytes).0.into_owned())
 }

@@ -138,8 +138,7 @@ fn read_file(path: &Path) -> Result<Offer, String> {
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         return Ok(Offer::Run(SavedRun { name, bytes }));
     }
-    // A saved link is ASCII, or UTF-16, which becomes ASCII without its zeros.
-    let text: String = bytes.iter().filter(|byte| **byte != 0).map(|byte| char::from(*byte)).collect();
+    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
     let link = find_link(&text);
     link.ok_or("this is not a run: use a .ftq or .ftqr file, or a link that the page made. For the logs of another Raft, use `ftq check --open`")?
         .map(Offer::Link)

@@ -28,8 +28,8 @@ const BUNDLE_VERSION: u8 = 1;
 const GZIP: &[u8] = b"\x1f\x8b";
 /// The first bytes of zip, xz, zstd, bzip2 and 7z.
 const ARCHIVES: [&[u8]; 5] = [b"PK\x03\x04", b"\xfd7zXZ", b"\x28\xb5\x2f\xfd", b"BZh91AY", b"7z\xbc\xaf"];
-/// The number of bytes from which the encoding of a file is guessed.
-const SAMPLE_BYTES: usize = 4_096;
+/// The number of characters that show whether a file is a text.
+const SAMPLE_CHARACTERS: usize = 4_096;
 
 /// A text file. Its lines end with `\n`, and have no colour codes.
 #[derive(Clone, Debug)]
@@ -280,18 +280,21 @@ fn after_gzip_header(member: &[u8]) -> Option<&[u8]> {
     rest.get(if flags & HAS_CHECKSUM != 0 { 2 } else { 0 }..)
 }
 
-/// Returns the text of a file in UTF-8 or UTF-16, or `None` if it is no text.
+/// Returns the text of a file in UTF-8, or in UTF-16 with a byte order mark, or `None` if it is no text.
 pub fn text_of(bytes: Vec<u8>) -> Option<String> {
     /// Colour codes, the zeros that a rotated log begins with, and the marks of byte order that `cat` leaves between files.
     static NOISE: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r"(?-u)\x1b\[[0-?]*[ -/]*[@-~]|\x00+|\xef\xbb\xbf|\r+\n").expect("the expression is valid")
     });
-    let mut bytes = from_utf16(&bytes).map_or(bytes, String::into_bytes);
-    let sample: Vec<u8> = bytes.iter().copied().skip_while(|byte| *byte == 0).take(SAMPLE_BYTES).collect();
-    let is_control = |byte: &&u8| **byte < b' ' && !b"\t\n\r\x0c\x1b".contains(byte);
-    if sample.iter().filter(is_control).count() * 20 > sample.len() {
+    let text = encoding_rs::UTF_8.decode(&bytes).0.into_owned();
+    // A log can have hundreds of megabytes.
+    drop(bytes);
+    let sample = || text.trim_start_matches('\0').chars().take(SAMPLE_CHARACTERS);
+    let is_control = |letter: &char| *letter < ' ' && !"\t\n\r\x0c\x1b".contains(*letter);
+    if sample().filter(is_control).count() * 20 > sample().count() {
         return None;
     }
+    let mut bytes = text.into_bytes();
     // The search for single bytes is much faster.
     if b"\x1b\0\xef\r".iter().any(|first| bytes.contains(first)) {
         let (mut clean, mut end) = (Vec::with_capacity(bytes.len()), 0);
@@ -305,21 +308,4 @@ pub fn text_of(bytes: Vec<u8>) -> Option<String> {
     }
     let text = typography::plain(String::from_utf8_lossy_owned(bytes));
     Some(typography::unindented(typography::unquoted(text)))
-}
-
-/// Decodes UTF-16. Without a mark of byte order, each second byte of a log is zero.
-fn from_utf16(bytes: &[u8]) -> Option<String> {
-    let (pairs, _) = bytes.as_chunks::<2>();
-    let sample = &pairs[..pairs.len().min(SAMPLE_BYTES)];
-    let is_high = |side: usize| {
-        sample.iter().filter(|pair| pair[side] == 0 && pair[1 - side] != 0).count() * 4 > sample.len() * 3
-    };
-    let decode: fn(&[u8]) -> String = match pairs.first()? {
-        [0xff, 0xfe] => String::from_utf16le_lossy,
-        [0xfe, 0xff] => String::from_utf16be_lossy,
-        _ if is_high(1) => String::from_utf16le_lossy,
-        _ if is_high(0) => String::from_utf16be_lossy,
-        _ => return None,
-    };
-    Some(decode(pairs.as_flattened()))
 }

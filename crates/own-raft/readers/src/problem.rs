@@ -48,7 +48,7 @@ impl fmt::Display for Problem {
             Problem::Packed(name) => {
                 write!(f, "“{name}” is an archive. Unpack it first: only a single file in .gz is unpacked here.")
             }
-            Problem::Binary(name) => write!(f, "“{name}” is not a text file."),
+            Problem::Binary(name) => write!(f, "“{name}” is not a text file in UTF-8."),
             Problem::Damaged(name) => write!(f, "“{name}” is incomplete or damaged. Copy it again."),
             Problem::Version(name, version) => {
                 write!(f, "“{name}” has version {version} of its format. It needs a later FTQueue.")

@@ -240,7 +240,7 @@ impl<'a> Store<'a> {
             return None;
         }
         let bytes = self.files.0.read(&file).ok()?;
-        serde_json::from_str(&system::Encoding::detect(&bytes).decode(&bytes).ok()?).ok()
+        serde_json::from_str(&system::text_of(&bytes).ok()?).ok()
     }
 
     /// Returns where to look for the address of a copy whose log has none. After a move, `cluster.toml` has the new address, also for the

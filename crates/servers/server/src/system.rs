@@ -1,10 +1,12 @@
 //! Threads, networking, random numbers, configuration files and text from pipes. Every error is a text for a person.
 
 use std::fs::File;
-use std::io::{self, Chain, Cursor, ErrorKind, Read};
+use std::io::{self, BufReader, Read};
 use std::path::Path;
 use std::thread;
 
+use encoding_rs::UTF_8;
+use encoding_rs_io::DecodeReaderBytesBuilder;
 use tokio::runtime::{Builder, Runtime};
 
 /// The maximum length of a configuration file, in bytes. A cluster of 99 nodes with long names needs a tenth of it.
@@ -54,109 +56,44 @@ pub(crate) fn read_short(path: &Path) -> Result<String, String> {
     let read = File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes));
     let text = match read {
         Ok(length) if length as u64 > FILE_BYTES_MAX => Err(format!("the file has more than {FILE_BYTES_MAX} bytes")),
-        Ok(_) => Encoding::detect(&bytes).decode(&bytes),
+        Ok(_) => text_of(&bytes),
         Err(error) => Err(error.to_string()),
     };
     text.map_err(|why| format!("{}: {why}", path.display()))
 }
 
-/// The encoding of a text that a person has saved or piped.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Encoding {
-    /// UTF-8, in which this program writes.
-    Utf8,
-    /// UTF-16 with the low byte first, as some programs on Windows write it.
-    Utf16Le,
-    /// UTF-16 with the high byte first.
-    Utf16Be,
-}
-
-impl Encoding {
-    /// Detects the encoding of a text from its first two bytes: a byte order mark, or a letter of ASCII.
-    pub fn detect(text: &[u8]) -> Encoding {
-        match text {
-            [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => Encoding::Utf16Le,
-            [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => Encoding::Utf16Be,
-            _ => Encoding::Utf8,
+/// Returns the text of a file in UTF-8, or in UTF-16 with a byte order mark.
+///
+/// # Errors
+/// The file has another encoding. The error names the first line that shows this.
+pub(crate) fn text_of(bytes: &[u8]) -> Result<String, String> {
+    let (text, _, is_malformed) = UTF_8.decode(bytes);
+    match text.lines().position(|line| line.contains('\0') || is_malformed && line.contains('\u{fffd}')) {
+        Some(position) => {
+            Err(format!("line {} has a character that is not UTF-8. Save the file as UTF-8", position + 1))
         }
-    }
-
-    /// Decodes a text, and removes its byte order mark.
-    ///
-    /// # Errors
-    /// The text has bytes that are not UTF-8. The error names their line.
-    pub fn decode(self, bytes: &[u8]) -> Result<String, String> {
-        let (units, _) = bytes.as_chunks::<2>();
-        let text = match self {
-            Encoding::Utf8 => str::from_utf8(bytes).map(str::to_owned).map_err(|error| {
-                let before = &bytes[..error.valid_up_to()];
-                let line = before.iter().filter(|byte| **byte == b'\n').count() + 1;
-                format!("line {line} has a character that is not UTF-8. Save the file as UTF-8")
-            })?,
-            // Invalid characters are replaced, so a wrong name or number is refused where it is used.
-            Encoding::Utf16Le => String::from_utf16le_lossy(units.as_flattened()),
-            Encoding::Utf16Be => String::from_utf16be_lossy(units.as_flattened()),
-        };
-        let without_mark = text.strip_prefix('\u{feff}').map(str::to_owned);
-        Ok(without_mark.unwrap_or(text))
-    }
-
-    /// Returns the length of a character of ASCII, in bytes.
-    fn unit_bytes(self) -> usize {
-        match self {
-            Encoding::Utf8 => 1,
-            Encoding::Utf16Le | Encoding::Utf16Be => 2,
-        }
-    }
-
-    /// Reports whether this character ends a line.
-    fn ends_line(self, unit: &[u8]) -> bool {
-        let letter = match (self, unit) {
-            (Encoding::Utf8, [letter]) | (Encoding::Utf16Le, [letter, 0]) | (Encoding::Utf16Be, [0, letter]) => letter,
-            _ => return false,
-        };
-        matches!(*letter, b'\n' | b'\r')
+        None => Ok(text.into_owned()),
     }
 }
 
-/// The lines of a text, as they arrive from a pipe. They end with a line feed, a carriage return or both. Empty lines are left out.
-pub struct Lines<R> {
-    text: Chain<Cursor<Vec<u8>>, R>,
-    encoding: Encoding,
-}
-
-impl<R: Read> Lines<R> {
-    /// Waits for the first two bytes, and detects the encoding.
-    ///
-    /// # Errors
-    /// The text cannot be read.
-    pub fn of(mut text: R) -> io::Result<Lines<R>> {
-        let mut start = Vec::new();
-        text.by_ref().take(2).read_to_end(&mut start)?;
-        Ok(Lines { encoding: Encoding::detect(&start), text: Cursor::new(start).chain(text) })
-    }
-}
-
-impl<R: Read> Iterator for Lines<R> {
-    type Item = io::Result<String>;
-
-    /// Returns the next line. Replaces characters that are not valid.
-    fn next(&mut self) -> Option<io::Result<String>> {
+/// Returns the lines of a text as they arrive from a pipe, without empty ones. Replaces characters that are not valid.
+///
+/// A line ends with a line feed, a carriage return or both.
+pub fn lines(pipe: impl Read) -> impl Iterator<Item = io::Result<String>> {
+    let utf8 = DecodeReaderBytesBuilder::new().encoding(Some(UTF_8)).bom_override(true).build(pipe);
+    let mut bytes = BufReader::new(utf8).bytes();
+    std::iter::from_fn(move || {
         let mut line = Vec::new();
-        let mut unit = vec![0; self.encoding.unit_bytes()];
-        loop {
-            match self.text.read_exact(&mut unit) {
-                Ok(()) if !self.encoding.ends_line(&unit) => line.extend_from_slice(&unit),
-                Ok(()) if line.is_empty() => {}
-                Ok(()) => break,
-                Err(error) if error.kind() != ErrorKind::UnexpectedEof => return Some(Err(error)),
-                Err(_) if line.is_empty() => return None,
-                Err(_) => break,
+        for byte in &mut bytes {
+            match byte {
+                Ok(b'\n' | b'\r') if line.is_empty() => {}
+                Ok(b'\n' | b'\r') => break,
+                Ok(byte) => line.push(byte),
+                Err(error) => return Some(Err(error)),
             }
         }
-        let text = self.encoding.decode(&line);
-        Some(Ok(text.unwrap_or_else(|_| String::from_utf8_lossy_owned(line))))
-    }
+        (!line.is_empty()).then(|| Ok(String::from_utf8_lossy_owned(line)))
+    })
 }
 
 /// Returns the folder of a file. The parent of a bare file name is empty, and no system opens a folder of that name.
@@ -178,13 +115,23 @@ mod tests {
     fn lines_of_any_program_can_be_read() {
         const TEXT: &str = "push 1 5\r\n\r\npop 1\rpop 2\n\n# ö\n";
         let (low_first, high_first) = (utf16_bytes(TEXT, u16::to_le_bytes), utf16_bytes(TEXT, u16::to_be_bytes));
-        for bytes in [TEXT.as_bytes(), format!("\u{feff}{TEXT}").as_bytes(), &low_first, &high_first, &low_first[2..]] {
-            let lines: Result<Vec<String>, _> = Lines::of(bytes).unwrap().collect();
-            assert_eq!(lines.unwrap(), ["push 1 5", "pop 1", "pop 2", "# ö"], "{:x?}", &bytes[..4]);
+        for bytes in [TEXT.as_bytes(), format!("\u{feff}{TEXT}").as_bytes(), &low_first, &high_first] {
+            let read: Result<Vec<String>, _> = lines(bytes).collect();
+            assert_eq!(read.unwrap(), ["push 1 5", "pop 1", "pop 2", "# ö"], "{:x?}", &bytes[..4]);
         }
-        assert_eq!(Lines::of(&b""[..]).unwrap().count(), 0);
-        let last = Lines::of(&b"pop \xff"[..]).unwrap().next().unwrap();
+        assert_eq!(lines(&b""[..]).count(), 0);
+        let last = lines(&b"pop \xff"[..]).next().unwrap();
         assert_eq!(last.unwrap(), "pop \u{fffd}");
+    }
+
+    #[test]
+    fn a_line_is_read_without_waiting_for_the_next_one() {
+        let (reader, mut writer) = io::pipe().unwrap();
+        let mut lines = lines(reader);
+        for line in ["pop 1", "q"] {
+            io::Write::write_all(&mut writer, format!("{line}\n").as_bytes()).unwrap();
+            assert_eq!(lines.next().unwrap().unwrap(), line);
+        }
     }
 
     #[test]
@@ -193,17 +140,12 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("cluster.toml");
         let (low_first, high_first) = (utf16_bytes(TEXT, u16::to_le_bytes), utf16_bytes(TEXT, u16::to_be_bytes));
-        for bytes in [
-            TEXT.as_bytes(),
-            format!("\u{feff}{TEXT}").as_bytes(),
-            &low_first,
-            &high_first,
-            &low_first[2..],
-            &high_first[2..],
-        ] {
+        for bytes in [TEXT.as_bytes(), format!("\u{feff}{TEXT}").as_bytes(), &low_first, &high_first] {
             std::fs::write(&file, bytes).unwrap();
             assert_eq!(read_short(&file).as_deref(), Ok(TEXT), "{:x?}", &bytes[..4]);
         }
+        std::fs::write(&file, &low_first[2..]).unwrap();
+        assert!(read_short(&file).unwrap_err().ends_with("Save the file as UTF-8"));
         std::fs::write(&file, b"name = \"a\"\n# Schl\xfcssel\n").unwrap();
         let why = read_short(&file).unwrap_err();
         assert!(

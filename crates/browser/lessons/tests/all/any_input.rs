@@ -56,26 +56,32 @@ fn files_of_all_editors_read_the_same() {
     let text =
         "title: Größe „1“ – 5 €\nnodes: 3\nstep: S\ndo: start all\nwait: a node leads\nsay: Node\n  {the leader}\n";
     let content = |bytes: &[u8]| {
-        let text = text_of(bytes);
+        let text = text_of(bytes).unwrap();
         let lesson = Lesson::read(&text, None).unwrap();
         format!("{:?}", (lesson.about, lesson.setup, checked(&text).unwrap()))
     };
     let marked = format!("\u{feff}{text}");
-    let rest = text.split_once('€').unwrap().1;
-    let mut variants = vec![
+    let variants = vec![
         marked.clone().into_bytes(),
         text.replace('\n', "\r\n").into_bytes(),
         text.replace('\n', "\r").into_bytes(),
         text.replace(": ", ":\n\t").into_bytes(),
         text.replace("title:", "TITLE :").replace("do: start all", "Do: Start ALL.").into_bytes(),
-        [b"title: Gr\xf6\xdfe \x841\x93 \x96 5 \x80", rest.as_bytes()].concat(),
+        marked.encode_utf16().flat_map(u16::to_le_bytes).collect(),
+        marked.encode_utf16().flat_map(u16::to_be_bytes).collect(),
     ];
-    for text in [text, &marked] {
-        variants.push(text.encode_utf16().flat_map(u16::to_le_bytes).collect());
-        variants.push(text.encode_utf16().flat_map(u16::to_be_bytes).collect());
-    }
     for variant in variants {
         assert_eq!(content(&variant), content(text.as_bytes()));
+    }
+}
+
+#[test]
+fn a_file_in_another_encoding_is_refused_with_the_cause() {
+    let windows_1252 = b"nodes: 3\ntitle: Gr\xf6\xdfe\n".to_vec();
+    let without_mark: Vec<u8> = "title: A\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for (bytes, line) in [(windows_1252, 2), (without_mark, 1)] {
+        let error = text_of(&bytes).unwrap_err();
+        assert!(error.line == line && error.to_string().ends_with("save the file as UTF-8"), "{error}");
     }
 }
 
@@ -96,7 +102,7 @@ fn damaged_files_are_played_or_refused() {
                 4 => pieces[one] = pick(random, &NUMBERS).as_bytes(),
                 _ => pieces[one] = &noise,
             }
-            outcomes.push(passes(&text_of(&pieces.join(&separator))));
+            outcomes.push(text_of(&pieces.join(&separator)).is_ok_and(|text| passes(&text)));
         }
     }
     assert!(outcomes.contains(&true) && outcomes.contains(&false));

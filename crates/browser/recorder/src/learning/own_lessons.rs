@@ -141,12 +141,19 @@ pub(super) fn read_own_lesson(recording: &mut Recording, source: &str, text: Str
 /// Opens a file as a lesson if a line of it begins like one. Returns whether it did.
 pub(crate) fn read_lesson_file(recording: &mut Recording, name: &str, bytes: &[u8]) -> bool {
     // Even in UTF-16, this much is too large for a lesson.
-    let text = lessons::text_of(&bytes[..bytes.len().min(3 * lessons::FILE_BYTES_MAX)]);
-    let mut lines = text.split(['\n', '\r', '\u{feff}']).filter_map(|line| line.split_once(':'));
+    let bytes = &bytes[..bytes.len().min(3 * lessons::FILE_BYTES_MAX)];
+    // The keys are ASCII in every encoding, so a lesson is recognized even if it can't be read.
+    let mut ascii = bytes.to_vec();
+    ascii.retain(|byte| byte.is_ascii() && *byte != 0);
+    let ascii = String::from_utf8_lossy_owned(ascii);
+    let mut lines = ascii.split(['\n', '\r']).filter_map(|line| line.split_once(':'));
     let is_key = |key: &str| ["title", "step"].iter().any(|known| known.eq_ignore_ascii_case(key.trim()));
     let is_lesson = !bytes.starts_with(b"FTQ") && lines.any(|(key, _)| is_key(key));
     if is_lesson {
-        read_own_lesson(recording, name, text);
+        match lessons::text_of(bytes) {
+            Ok(text) => read_own_lesson(recording, name, text),
+            Err(why) => recording.notify(format!("{name} cannot be opened: {why}.")),
+        }
     }
     is_lesson
 }

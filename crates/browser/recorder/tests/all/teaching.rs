@@ -132,7 +132,7 @@ fn failover(page: &mut Page) -> (Draft, u8) {
 #[test]
 fn a_branch_answers_its_question_and_hides_the_answer_until_then() {
     let mut on_lesson = Page::new(5, 0);
-    on_lesson.open("mine.txt", SCRIPTED.encode_utf16().flat_map(u16::to_le_bytes).collect());
+    on_lesson.open("mine.txt", format!("\u{feff}{SCRIPTED}").encode_utf16().flat_map(u16::to_le_bytes).collect());
     assert_eq!(open_read(&mut on_lesson).about.title, "Zwölf");
     for mut teacher in [Page::after(2), on_lesson] {
         let (draft, old) = failover(&mut teacher);

@@ -75,5 +75,5 @@ fn load(path: &Path) -> Result<Vec<u8>, String> {
 /// # Errors
 /// It cannot be read, or is no text.
 pub(crate) fn read_text(path: &Path) -> Result<String, String> {
-    readers::text_of(load(path)?).ok_or_else(|| format!("{} is not a text file", path.display()))
+    readers::text_of(load(path)?).ok_or_else(|| format!("{} is not a text file in UTF-8", path.display()))
 }

@@ -18,7 +18,7 @@ fn each_way_of_saving_gives_the_same_run() {
         |text| text.replace('\n', "\r").into(),
         |text| format!("\u{feff}{text}").into(),
         |text| format!("\u{feff}{}", text.replace('\n', "\r\n")).encode_utf16().flat_map(u16::to_le_bytes).collect(),
-        |text| text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
+        |text| format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_be_bytes).collect(),
         |text| text.replace(" became ", " \x1b[1;31mbecame\x1b[0m ").into(),
         |text| [&[0; 5_000][..], text.as_bytes(), b"\xff\xfe no text"].concat(),
         gzip,
