@@ -3,21 +3,19 @@
 //! Addresses can contain all these characters as they are. Programs that find addresses in a text take a `-` or `_` at the end for
 //! punctuation and leave it out, so every link ends with the letter [`END`].
 
-/// The characters of a link, in the order of their values.
-const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
+use base64::{Engine, alphabet};
+use percent_encoding::percent_decode_str;
+
+/// A link that was cut ends in the middle of a byte. It must still be read, so that the file's reader can say what is missing.
+const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
 /// The last character of every link. It has no value.
 const END: char = 'E';
 
 /// Returns the bytes as characters of six bits each, with [`END`] after them.
 pub(crate) fn to_base64(bytes: &[u8]) -> String {
-    let mut base64 = String::with_capacity(bytes.len().div_ceil(3) * 4 + 1);
-    for three in bytes.chunks(3) {
-        let word = three.iter().fold(0_u32, |word, byte| word << 8 | u32::from(*byte)) << (8 * (3 - three.len()));
-        for position in 0..=three.len() {
-            base64.push(char::from(ALPHABET[(word >> (18 - 6 * position) & 63) as usize]));
-        }
-    }
+    let mut base64 = BASE64.encode(bytes);
     base64.push(END);
     base64
 }
@@ -26,8 +24,9 @@ pub(crate) fn to_base64(bytes: &[u8]) -> String {
 ///
 /// They ignore line breaks and spaces in the link and everything that was put around it. `-` and `_` can also be written as `%2D` and `%5F`.
 pub(crate) fn from_base64(link: &str) -> Vec<Vec<u8>> {
-    let plain = without_percents(link);
-    let is_letter = |letter: char| letter.is_ascii() && ALPHABET.contains(&(letter as u8));
+    // A link that went through two programs was escaped twice.
+    let once = percent_decode_str(link).decode_utf8_lossy();
+    let plain = percent_decode_str(&once).decode_utf8_lossy();
     let is_space = |letter: char| letter.is_whitespace() || "\u{200b}\u{200c}\u{200d}\u{ad}\u{feff}".contains(letter);
     // Three readings: up to the first other character; across line breaks and spaces; and across quotation marks, too.
     let unbroken: String = plain.chars().take_while(|letter| is_letter(*letter)).collect();
@@ -49,47 +48,14 @@ pub(crate) fn from_base64(link: &str) -> Vec<Vec<u8>> {
     found
 }
 
-/// Decodes `%2D` and the like, twice if they were encoded twice.
-fn without_percents(link: &str) -> String {
-    let mut plain = link.to_owned();
-    for _ in 0..2 {
-        if !plain.contains('%') {
-            break;
-        }
-        let mut bytes = Vec::with_capacity(plain.len());
-        let mut rest = plain.as_bytes();
-        while let Some((&byte, behind)) = rest.split_first() {
-            let digits = behind.get(..2).and_then(|two| std::str::from_utf8(two).ok());
-            match digits.and_then(|two| u8::from_str_radix(two, 16).ok()) {
-                Some(meant) if byte == b'%' => {
-                    bytes.push(meant);
-                    rest = &behind[2..];
-                }
-                _ => {
-                    bytes.push(byte);
-                    rest = behind;
-                }
-            }
-        }
-        plain = String::from_utf8_lossy_owned(bytes);
-    }
-    plain
+fn is_letter(letter: char) -> bool {
+    letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_')
 }
 
 fn bytes_of(base64: &str) -> Option<Vec<u8>> {
-    let mut bytes = Vec::with_capacity(base64.len() / 4 * 3);
-    for four in base64.as_bytes().chunks(4) {
-        let mut word = 0_u32;
-        for position in 0..4 {
-            let six = match four.get(position) {
-                Some(letter) => ALPHABET.iter().position(|known| known == letter)? as u32,
-                None => 0,
-            };
-            word = word << 6 | six;
-        }
-        bytes.extend_from_slice(&word.to_be_bytes()[1..four.len().max(1)]);
-    }
-    Some(bytes)
+    // A single character at the end has less than a byte.
+    let length = base64.len() - usize::from(base64.len() % 4 == 1);
+    BASE64.decode(&base64[..length]).ok()
 }
 
 #[cfg(test)]
@@ -105,7 +71,7 @@ mod tests {
         for length in 0..70 {
             let base64 = to_base64(&sample(length));
             assert_eq!(from_base64(&base64).first(), Some(&sample(length)));
-            assert!(base64.bytes().all(|letter| ALPHABET.contains(&letter)));
+            assert!(base64.chars().all(is_letter));
             assert!(base64.ends_with(|letter: char| letter.is_ascii_alphanumeric()), "{base64}");
         }
     }
