@@ -98,7 +98,7 @@ fn the_first_request_of_the_manual_works() {
     let file = folder.path().join("deploy/kubernetes/cluster.toml");
     let text = fs::read_to_string(&file).unwrap();
     let mut servers = Servers::new(1);
-    let node = servers.config.nodes[0].to_toml();
+    let node = server::config::member_toml(&servers.config.nodes[0]);
     let local = format!("{}\n[[node]]\n{node}", text.split_once("\n[[node]]").unwrap().0);
     fs::write(servers.file(), local).unwrap();
     servers = servers.with_config("").start_all();

@@ -1,20 +1,21 @@
 //! Reads and writes `cluster.toml`: the founders of a cluster, and the settings that all of them share. `docs/reference/cluster-toml.md` describes every key.
 
 mod joined;
+mod writing;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::fmt::Write as _;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
 
 pub use node::joining::Member;
-use node::joining::{is_host, without_brackets};
+use node::joining::is_host;
 use raft_core::{COMPACT_AFTER_ENTRIES, Duration, Feature, Features, MEMBERS_MAX, NodeId, Timing};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::joined::quoted;
+pub(crate) use self::writing::{TLS_FROM_SECRET, contact_toml, secret_toml};
+pub use self::writing::{member_toml, new_cluster_toml};
 use crate::handshake::Secret;
 use crate::system;
 use crate::tls::{Tls, TlsSection};
@@ -25,11 +26,6 @@ const SECRET_LENGTH_MIN: usize = 16;
 pub const DEFAULT_PORT: u16 = 7101;
 /// The one extension that the process switches, and not the core.
 const FAST_FAILOVER: &str = "fast_failover";
-/// The comment above the nodes in a new file.
-const FOUNDERS_COMMENT: &str = "\n# The founders. Do not add or remove any later: `ftq node --join` and `ftq client members` change the members.\n";
-
-/// The section that encrypts a cluster with the authority of its secret.
-pub(crate) const TLS_FROM_SECRET: &str = "[tls]\nfrom_secret = true\n";
 
 /// Whether a new cluster uses TLS.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -144,7 +140,7 @@ struct RawConfig {
     nodes: Vec<Member>,
 }
 
-#[derive(Deserialize)]
+#[derive(Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 struct RawTiming {
     election_min_ms: u64,
@@ -154,12 +150,17 @@ struct RawTiming {
 
 impl Default for RawTiming {
     fn default() -> RawTiming {
-        let paper = Timing::default();
+        Timing::default().into()
+    }
+}
+
+impl From<Timing> for RawTiming {
+    fn from(timing: Timing) -> RawTiming {
         let ms = |duration: Duration| duration.0 / 1_000;
         RawTiming {
-            election_min_ms: ms(paper.election_min),
-            election_max_ms: ms(paper.election_max),
-            heartbeat_ms: ms(paper.heartbeat),
+            election_min_ms: ms(timing.election_min),
+            election_max_ms: ms(timing.election_max),
+            heartbeat_ms: ms(timing.heartbeat),
         }
     }
 }
@@ -329,65 +330,6 @@ fn free_addresses_from(first: u16, nodes: usize) -> Result<Vec<(String, u16)>, C
         return refused("127.0.0.1 has too few free ports");
     }
     Ok(addresses)
-}
-
-/// Returns the text of `cluster.toml` for a new cluster with a node at each of these hosts and ports.
-///
-/// The file has a random secret. If other machines reach the nodes, it also has a random `http_token`.
-///
-/// # Errors
-/// The system provides no random numbers.
-pub fn new_cluster_toml(
-    addresses: &[(String, u16)],
-    made_ms: u64,
-    storage: StorageKind,
-    encryption: Encryption,
-) -> Result<String, ConfigError> {
-    let random = system::random::<64>().map_err(ConfigError)?;
-    let hex = |bytes: &[u8]| bytes.iter().fold(String::new(), |text, byte| format!("{text}{byte:02x}"));
-    let (name, random) = random.split_at(8);
-    let (secret, token) = random.split_at(32);
-    // So many processes on one machine take turns, and would receive heartbeats too late.
-    let (election_min, election_max, heartbeat) =
-        if addresses.len() > USUAL_TIMING_NODES_MAX { (1_000, 5_000, 300) } else { (150, 300, 50) };
-    let mut text = format!(
-        "# The configuration of an FTQueue cluster. All machines need the same file.\n\
-         # `ftq node --config cluster.toml --id 1` runs node 1, `ftq client --config cluster.toml` sends operations to the cluster.\n\n\
-         # Both are random. Nodes refuse everybody who has another name or does not know the secret.\n\
-         name = \"{}\"\nsecret = \"{}\"\n\n\
-         # When the cluster was created, in milliseconds since 1970. Its clock starts there.\nmade_ms = {made_ms}\n\n\
-         # \"sqlite\": a database for each node, which any SQLite tool reads. \"log\": log files, as in the browser.\n\
-         # \"memory\": no files. A node that restarts has forgotten everything.\nstorage = \"{storage}\"\n\n",
-        hex(name),
-        hex(secret),
-    );
-    let is_local = |host: &str| {
-        let address = without_brackets(host).parse();
-        address.is_ok_and(|address: IpAddr| address.is_loopback())
-    };
-    if !addresses.iter().all(|(host, _)| is_local(host)) {
-        let _ = write!(
-            text,
-            "# Programs send this with each HTTP request, as `Authorization: Bearer …`.\nhttp_token = \"{}\"\n\n",
-            hex(token)
-        );
-    }
-    let _ = write!(
-        text,
-        "[timing]\nelection_min_ms = {election_min}\nelection_max_ms = {election_max}\nheartbeat_ms = {heartbeat}\n\n\
-         # Encrypts all connections, with certificates that the servers derive from the secret.\n"
-    );
-    let is_remote = |(host, port): &(String, u16)| !Member::at(NodeId::NOBODY, host.clone(), *port).is_local();
-    if encryption == Encryption::AcrossMachines && addresses.iter().any(is_remote) {
-        text += TLS_FROM_SECRET;
-    } else {
-        text.extend(TLS_FROM_SECRET.lines().map(|line| format!("# {line}\n")));
-    }
-    text += FOUNDERS_COMMENT;
-    for ((host, port), id) in addresses.iter().zip(1..) {
-        let _ = write!(text, "\n[[node]]\nid = {id}\nhost = \"{host}\"\nport = {port}\n");
-    }
-    Ok(text)
 }
 
 /// Returns the ports of this machine that are free now.

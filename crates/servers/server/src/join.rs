@@ -25,7 +25,7 @@ pub use self::settings::{Entrance, SECRET_VARIABLE, fetch_config};
 use crate::address_book::AddressBook;
 use crate::admin::{self, MemberRequest, MemberRequestError, Newcomer, Probe, Search};
 use crate::call_back::Call;
-use crate::config::{ClusterConfig, DEFAULT_PORT, Member};
+use crate::config::{ClusterConfig, DEFAULT_PORT, Member, member_toml};
 use crate::files::{Files, LOCK, OUTDATED};
 use crate::greetings::OCCUPANT_MAX;
 use crate::roster::{Roster, RosterMember};
@@ -119,7 +119,7 @@ impl Join {
             Ok::<_, String>((node, listener))
         })??;
         let id = node.id;
-        let written = write_durably(&config.joined_file(id), &node.to_toml());
+        let written = write_durably(&config.joined_file(id), &member_toml(&node));
         written.map_err(|why| format!("{why}. The cluster expects {id}: repeat the command"))?;
         Files::REAL.remove(&config.unfinished_join_file())?;
         tracing::info!("this node has joined as {id}, at {}", node.address());
@@ -158,7 +158,7 @@ impl Join {
                 _ => Ok(()),
             }
         })??;
-        write_durably(&config.joined_file(moved.id), &moved.to_toml())?;
+        write_durably(&config.joined_file(moved.id), &member_toml(&moved))?;
         tracing::info!("{} has moved from {} to {}", node.id, node.address(), moved.address());
         Ok((moved, Some(listener)))
     }
@@ -250,7 +250,7 @@ impl Join {
     /// Asks the leader to add the node, with the number `id` or a free one. Returns its number.
     async fn add(&self, book: &AddressBook, node: &Member, id: Option<NodeId>) -> Result<NodeId, String> {
         let note = book.config.unfinished_join_file();
-        write_durably(&note, &node.to_toml())?;
+        write_durably(&note, &member_toml(node))?;
         let newcomer = Newcomer { id, address: Some((node.host.clone(), node.port)), priority: self.priority };
         match admin::submit(book, &MemberRequest::Add(vec![newcomer], self.goal), PATIENCE).await {
             Ok(goals) => Ok(goals[0].0),

@@ -76,12 +76,6 @@ impl Member {
     pub(super) fn conflicts_with(&self, other: &Member) -> bool {
         (self.id == other.id) != (self.address() == other.address())
     }
-
-    /// Returns the keys of the node in TOML.
-    pub fn to_toml(&self) -> String {
-        let Member { id, host, port, priority } = self;
-        format!("id = {}\nhost = \"{host}\"\nport = {port}\npriority = {priority}\n", id.0)
-    }
 }
 
 /// Reports whether this is a name, an IPv4 address, or an IPv6 address with or without brackets.

@@ -8,7 +8,6 @@ use raft_core::{MEMBERS_MAX, NodeId};
 
 use super::{ClusterConfig, ConfigError, Member};
 use crate::system;
-use crate::tls::Tls;
 
 impl ClusterConfig {
     /// Returns the folder with the files of the nodes that have joined.
@@ -50,41 +49,4 @@ impl ClusterConfig {
         }
         Ok(node)
     }
-
-    /// Returns the `cluster.toml` for a node that joins, without the secret and any files of certificates.
-    pub(crate) fn text_for_joiner(&self) -> String {
-        let token = self.http_token.as_deref();
-        let token = token.map(|token| format!("http_token = {}\n", quoted(token)));
-        let mut text = format!(
-            "name = {}\n{}made_ms = {}\nstorage = \"{}\"\ncompact_after = {}\n\n\
-             [timing]\nelection_min_ms = {}\nelection_max_ms = {}\nheartbeat_ms = {}\n\n[extensions]\n",
-            quoted(&self.name),
-            token.unwrap_or_default(),
-            self.made_ms,
-            self.storage,
-            self.compact_after,
-            self.timing.election_min.0 / 1_000,
-            self.timing.election_max.0 / 1_000,
-            self.timing.heartbeat.0 / 1_000,
-        );
-        for feature in raft_core::Feature::ALL.iter().filter(|feature| !self.features.has(**feature)) {
-            text += &format!("{} = false\n", feature.name());
-        }
-        if !self.fast_failover {
-            text += &format!("{} = false\n", super::FAST_FAILOVER);
-        }
-        if matches!(self.tls, Some(Tls::FromSecret(_))) {
-            text += &format!("\n{}", super::TLS_FROM_SECRET);
-        }
-        text += super::FOUNDERS_COMMENT;
-        for node in &self.nodes {
-            text += &format!("\n[[node]]\n{}", node.to_toml());
-        }
-        text
-    }
-}
-
-/// Returns a text as a string of TOML, which knows all escapes that JSON writes.
-pub(crate) fn quoted(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
 }

@@ -6,7 +6,7 @@ use raft_core::NodeId;
 
 use super::BACKENDS_MAX;
 use crate::admin::Probe;
-use crate::config::{ClusterConfig, Member, TLS_FROM_SECRET, quoted};
+use crate::config::{ClusterConfig, Member, TLS_FROM_SECRET, contact_toml, secret_toml};
 use crate::handshake::{OTHER_SECRET, Refusal};
 use crate::tls::{NO_TLS, OTHER_AUTHORITY};
 use crate::{dial, system};
@@ -51,13 +51,13 @@ pub(super) async fn fetch(
         Some(file) => (system::read_short(file)?, file.display().to_string()),
         None => (std::env::var(SECRET_VARIABLE).unwrap_or_default(), SECRET_VARIABLE.to_owned()),
     };
-    let secret = format!("secret = {}\n", quoted(&secret_in(&text)));
+    let secret = secret_toml(&secret_in(&text));
     let folder = system::folder_of(file);
     let parse = |text: &str| ClusterConfig::parse(text, folder).map_err(|error| error.to_string());
     let advice =
         "Copy the line `secret = \"…\"` from the cluster.toml of a member into a file, and name it with --secret-file";
     let placeholder = Member { id: NodeId(1), ..contact.clone() };
-    let stand_in = format!("{secret}name = \"?\"\nmade_ms = 0\n[[node]]\n{}", placeholder.to_toml());
+    let stand_in = secret.clone() + &contact_toml(&placeholder);
     let plain = parse(&stand_in).map_err(|_| format!("{source} is too short for a secret. {advice}"))?;
     let has_secret = !plain.secret.is_empty();
     // A secret that has no authority cannot be that of an encrypted cluster.
