@@ -23,6 +23,7 @@ const SITE: &[Group] = &[Containers, Package, Install, Browser, Firefox, WebKit]
 /// A path that is not listed makes all groups due. That is intended for `Cargo.toml`, `xtask` and `test-kit`.
 const PATHS: &[(&str, &[Group])] = &[
     (".ci", &[]),
+    (".git-blame-ignore-revs", &[]),
     (".github", &[]),
     ("ARCHITECTURE.md", &[]),
     ("CHANGELOG.md", &[]),
@@ -61,6 +62,7 @@ const PATHS: &[(&str, &[Group])] = &[
     ("docs/reference/performance", &[]),
     ("docs/reference/performance.md", &[]),
     ("fuzz", &[Sweeps]),
+    ("leptosfmt.toml", &[]),
     ("rustfmt.toml", &[]),
     ("spec", &[Spec]),
     ("tests/src", &[Package, Install, Browser, Firefox, WebKit, Crashes]),

@@ -11,9 +11,15 @@ use site::workspace::{Workspace, run};
 
 use crate::tools;
 
+/// The folder whose files have the macro `view!`.
+const VIEWS: &str = "crates/browser/page/src";
+
 /// Checks that the sources are formatted.
 pub(crate) fn formatting(workspace: &Workspace) -> Result<()> {
-    run(&mut workspace.cargo(&["fmt", "--all", "--check"]), "`cargo fmt --check` (run `cargo fmt --all`)")
+    run(&mut workspace.cargo(&["fmt", "--all", "--check"]), "`cargo fmt --check` (run `cargo fmt --all`)")?;
+    let leptosfmt = tools::ensure_leptosfmt(workspace)?;
+    let name = format!("`leptosfmt --check` (run `{} {VIEWS}`)", leptosfmt.display());
+    run(Command::new(&leptosfmt).args(["--check", "--quiet", VIEWS]).current_dir(&workspace.root), &name)
 }
 
 /// Runs clippy on all native code, with its tests and examples.

@@ -21,6 +21,7 @@ const GECKODRIVER_VERSION: &str = "0.37.1";
 const ACTIONLINT_VERSION: &str = "1.7.12";
 /// The latest version on conda-forge.
 const TYPESCRIPT_VERSION: &str = "5.9.3";
+const LEPTOSFMT_VERSION: &str = "0.1.33";
 const NEXTEST_VERSION: &str = "0.9.132";
 const CARGO_DENY_VERSION: &str = "0.22.3";
 const CARGO_FUZZ_VERSION: &str = "0.13.2";
@@ -88,6 +89,12 @@ pub(crate) fn ensure_nextest(workspace: &Workspace) -> Result<Vec<PathBuf>> {
         return Ok(Vec::new());
     }
     Ok(vec![Tools::of(workspace).ensure(NEXTEST, NEXTEST, NEXTEST_VERSION)?])
+}
+
+/// Installs leptosfmt if it is missing. Returns its path.
+pub(crate) fn ensure_leptosfmt(workspace: &Workspace) -> Result<PathBuf> {
+    let folder = Tools::of(workspace).ensure("leptosfmt", "leptosfmt", LEPTOSFMT_VERSION)?;
+    Ok(program_in(&folder, "leptosfmt"))
 }
 
 /// Installs cargo-deny if it is missing. Returns its path.
