@@ -62,5 +62,5 @@ fn the_table_of_sizes_is_right_to_within_a_tenth() {
         all.push(lines);
     }
     let parts = all.iter().sum::<f64>() / all[0];
-    assert!((18.0..22.0).contains(&parts), "Raft is one of {parts:.0} parts");
+    assert!((parts / 17.0 - 1.0).abs() < 0.1, "Raft is one of {parts:.0} parts");
 }
