@@ -61,8 +61,15 @@ pub(super) fn gaps(timeline: &EventIndex, end: Instant, ledger: &Ledger, finding
     }
 }
 
-/// Judges what each mark of the timeline says of its node.
-pub(super) fn marks(timeline: &EventIndex, (from, end): (Instant, Instant), ledger: &Ledger, findings: &mut Findings) {
+/// Judges what each mark of the timeline says of its node. The ledger has only the end of each instant, so `was_down_briefly`
+/// reports whether a node was down within one.
+pub(super) fn marks(
+    timeline: &EventIndex,
+    (from, end): (Instant, Instant),
+    ledger: &Ledger,
+    was_down_briefly: &dyn Fn(NodeId, Instant) -> bool,
+    findings: &mut Findings,
+) {
     for mark in timeline.marks_within(from, end).filter(|mark| (from..end).contains(&mark.at)) {
         let states = || ledger.truth.during(mark.node, mark.at, mark.at);
         // A node can crash in the instant of its step.
@@ -85,7 +92,9 @@ pub(super) fn marks(timeline: &EventIndex, (from, end): (Instant, Instant), ledg
             }
             MarkKind::Stretched { .. } if has(&|it| matches!(it, MarkKind::Stretched { .. })) => true,
             MarkKind::Lost if has(&|it| matches!(it, MarkKind::Booted { .. })) => true,
-            MarkKind::Crashed | MarkKind::Stopped | MarkKind::Lost => states().any(|state| state.is_none()),
+            MarkKind::Crashed | MarkKind::Stopped | MarkKind::Lost => {
+                states().any(|state| state.is_none()) || was_down_briefly(mark.node, mark.at)
+            }
             MarkKind::Booted { last_index } | MarkKind::Appended { last: last_index, .. } => {
                 is(&|it| it.last_index >= last_index)
             }

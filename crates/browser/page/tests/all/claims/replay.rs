@@ -147,7 +147,7 @@ impl Replay {
     /// Judges the marks of the timeline since the last rollback or recovery, up to the last instant that was judged.
     pub(crate) fn judge_marks(&self, findings: &mut Findings) {
         let (from, end) = self.span;
-        recorded::marks(&self.timeline, (from, end), &self.ledger, findings);
+        recorded::marks(&self.timeline, (from, end), &self.ledger, &|id, at| self.truth.was_down(id, at), findings);
     }
 
     /// A ticket stands for a call from its click to its answer. The call can still wait for a client or for its queue.
@@ -211,6 +211,8 @@ impl Replay {
                         Step::Flush => node.flush(&mut out),
                     }
                     self.truth.add_state(at, id, Some(node));
+                    // In a branch, a rule can go and come back within one instant.
+                    self.ledger.ever_off.extend(node.rules().ablated());
                 }
                 node.take_events(&mut reported);
                 for (_, event) in &reported {
@@ -229,6 +231,9 @@ impl Replay {
             }
             TapeSegment::Down { starts_as, .. } => {
                 let node = starts_as.map(|state| Node::load(&state).unwrap());
+                if !self.nodes.contains_key(&id) {
+                    self.truth.add_state(at, id, None);
+                }
                 self.ledger.set_disk(at, id, node.as_ref());
             }
         }

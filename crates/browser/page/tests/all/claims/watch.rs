@@ -185,7 +185,7 @@ impl<'a> Watch<'a> {
         segments.extend(ends.collect::<Vec<_>>());
         self.findings.place.1 = "timeline";
         recorded::gaps(&self.screens.timeline, end, &self.ledger, self.findings);
-        recorded::marks(&self.screens.timeline, (Instant(0), end), &self.ledger, self.findings);
+        recorded::marks(&self.screens.timeline, (Instant(0), end), &self.ledger, &|_, _| false, self.findings);
         // A recorder follows a rollback only if a page leads it through one.
         if !self.ledger.is_resumed {
             self.findings.place.1 = "recorder";

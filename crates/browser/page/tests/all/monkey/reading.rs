@@ -6,9 +6,10 @@
 use std::panic::AssertUnwindSafe;
 
 use page::model::Command;
+use page::model::player::PlayerCommand;
 use page::state::stage::halves::LinkChange;
 use page_protocol::{DARES, Finding, LIVE};
-use raft_core::{Feature, Features, Instant, NodeId, Rule, Rules};
+use raft_core::{Duration, Feature, Features, Instant, NodeId, Rule, Rules};
 use story::{Claim, Place, Tempo};
 use trace::UserAction;
 
@@ -117,6 +118,15 @@ impl Monkey {
         self.page.wait_for_recorder();
     }
 
+    fn go_on_in_branch(&mut self) {
+        let ms = self.dice().pick(&[25, 50, 400, 1_000]).unwrap();
+        let model = &self.page.model;
+        let later = PlayerCommand::LookAt(model.shown_run(), model.shown_at() + Duration::from_millis(ms));
+        self.page.send(later);
+        self.page.wait(25.0);
+        self.page.wait_for_recorder();
+    }
+
     /// Judges the verdict's badge and what a dare says. That replays the whole run, so it is done only where they change.
     fn judge_harm(&self, findings: &mut Findings) {
         let wrong = harms::false_claims(&harms::Screen::of(&self.page.model), self.page.recording());
@@ -161,11 +171,16 @@ fn visit(seed: u64, is_printing: bool, findings: &mut Findings) {
     monkey.enter(Setting::of(seed));
     // The rule can return to a cluster that its lack has damaged.
     let does_rule_return = matches!(Setting::of(seed), Setting::Without(_)) && seed / 4 % 4 == 2;
+    // A rule is switched off in a branch, where time stands still. In some visits, all moves fall into that one instant.
+    let lets_branch_run = matches!(Setting::of(seed), Setting::Without(_)) && !(seed / 4).is_multiple_of(3);
     for made in 0..MOVES_A_VISIT {
         if does_rule_return && made == MOVES_A_VISIT / 2 {
             monkey.page.send(UserAction::SetRules(Rules::default()));
         }
         monkey.disturb();
+        if lets_branch_run {
+            monkey.go_on_in_branch();
+        }
         if monkey.page.model.dare_at_stop().is_some() {
             monkey.judge_harm(findings);
         }

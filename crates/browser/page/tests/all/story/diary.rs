@@ -12,6 +12,7 @@ use test_kit::truth::Truth;
 
 /// A running node.
 pub(super) struct State {
+    pub(super) boot: u32,
     pub(super) status: Status,
     pub(super) log: Rc<[Entry<Command>]>,
     pub(super) queues: QueuesSummary,
@@ -84,6 +85,7 @@ impl Diary {
             let log = node.view().log;
             let same = before.filter(|before| *before.log == *log);
             State {
+                boot: node.boot_number(),
                 status: node.status(),
                 log: same.map_or_else(|| log.into(), |before| Rc::clone(&before.log)),
                 queues: node.queues_summary(),

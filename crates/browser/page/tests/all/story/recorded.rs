@@ -33,6 +33,11 @@ impl RecordedTruth {
         node.inspect(|node| self.diary.edits.clone_from(node.core().edits()));
     }
 
+    /// Reports whether a node was down at some step of an instant. In a branch, it can start again in the same instant.
+    pub(crate) fn was_down(&self, id: NodeId, at: Instant) -> bool {
+        self.diary.truth.during(id, at, at).any(|state| state.is_none())
+    }
+
     /// Notes how many calls have succeeded so far, and how many have failed. Those of a load are among them.
     pub(crate) fn set_ended_calls(&mut self, [done, failed]: [usize; 2]) {
         (self.diary.load_done, self.diary.load_failed) = (done, failed);

@@ -112,7 +112,11 @@ impl Oracle<'_> {
         let counts = |(at, from, reported): &&(Instant, NodeId, NodeEvent)| match (reported, claim) {
             _ if *at >= self.at => false,
             // It was sent before the click that stopped its sender.
-            _ if *at == self.began && self.truth.life(*from).iter().any(|it| it.0 == *at && it.1.is_none()) => false,
+            (NodeEvent::Sent { message, .. }, _)
+                if *at == self.began && self.truth.at(*from, *at).is_none_or(|state| state.boot != message.boot) =>
+            {
+                false
+            }
             (NodeEvent::Sent { to, summary, .. }, Claim::Committed { leader, index, .. }) => match summary {
                 M::Append { first, last, .. } => from == leader && (first..=last).contains(&index),
                 M::Matched { match_index, .. } => to == leader && match_index >= index,
