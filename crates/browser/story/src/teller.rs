@@ -108,6 +108,12 @@ impl Teller {
         self.news.insert(position, (at, node, news));
     }
 
+    /// Forgets that a node boots at this instant or later, because it has ended before. The clock of a Worker can be ahead of the
+    /// page's, so the report of a boot can have a later instant than the click that crashes it.
+    pub fn forget_boot(&mut self, node: NodeId, from: Instant) {
+        self.news.retain(|(at, other, news)| *other != node || *at < from || !matches!(news, NodeNews::Began(_)));
+    }
+
     /// Returns the next instant that may add a sentence. It can be told when all nodes have got beyond it.
     pub fn awaited(&self) -> Option<Instant> {
         if self.story.is_watching() {

@@ -154,10 +154,11 @@ impl LiveStory {
         };
         if let ToldAct::Crash(id) | ToldAct::Wipe(id) = action.acts[0]
             && let Some(heard) = self.forget(id)
-            && !self.has_servers
-            && heard.silent_from() < at
         {
-            self.write(heard.silent_from(), Record::Silent(id));
+            self.teller.forget_boot(id, at);
+            if !self.has_servers && heard.silent_from() < at {
+                self.write(heard.silent_from(), Record::Silent(id));
+            }
         }
         let id = action.id;
         self.write(at, Record::Action(action));
@@ -241,6 +242,31 @@ impl LiveStory {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_node_that_ends_while_it_boots_stays_down_whichever_instant_its_first_report_has() {
+        let node = NodeId(1);
+        for end in [ToldAct::Crash(node), ToldAct::Wipe(node)] {
+            for reported in [1_000, 1_019, 1_020, 1_021, 5_000].map(Instant) {
+                let mut live = LiveStory::new(3, false);
+                live.take(Instant(1_000), StoryInput::Act(Author::Person, ToldAct::Start(node)));
+                live.take(Instant(1_000), StoryInput::Booting(node));
+                live.end_gesture();
+                let followers = story::cluster::example(&[(raft_core::Role::Follower, 0); 3]);
+                let status = followers.node(node).unwrap().status.clone().unwrap();
+                let report = Report { now: reported, status, events: Vec::new(), log: None, queues: None };
+                live.take(Instant(1_010), StoryInput::Report(node, Box::new(report)));
+                for (at, act) in [(1_020, end.clone()), (9_000, ToldAct::Wipe(NodeId(2)))] {
+                    live.take(Instant(at), StoryInput::Act(Author::Person, act));
+                    live.end_gesture();
+                }
+                live.tell(Instant(5_000_000));
+                let last = live.teller.story.episodes().last().unwrap().sentences.last().unwrap();
+                let text = last.claim.to_string();
+                assert_eq!(text, "Too many nodes are out of action, so new writes wait.", "{end:?}, {reported}");
+            }
+        }
+    }
 
     #[test]
     fn a_script_has_three_actions_a_second_and_the_rest_of_its_calls_are_summed_up() {
