@@ -138,7 +138,8 @@ pub(crate) struct Head {
     pub(crate) hash: u64,
     /// How the timeline is displayed.
     pub(crate) look: timeline::Look,
-    /// Only keeps its place in the format. Earlier releases could compare the shown run with this one, which now opens as an ordinary run.
+    /// Only keeps its place in the format. Earlier releases could compare the shown run with this one, which now opens
+    /// as an ordinary run.
     pub(crate) compared: Option<RunId>,
     /// For each branch, the messages in flight at its start. It is empty in files of earlier versions; then the tape of the first run
     /// provides them.

@@ -108,8 +108,8 @@ impl Teller {
         self.news.insert(position, (at, node, news));
     }
 
-    /// Forgets that a node boots at this instant or later, because it has ended before. The clock of a Worker can be ahead of the
-    /// page's, so the report of a boot can have a later instant than the click that crashes it.
+    /// Forgets that a node boots at this instant or later, because it has ended before. The clock of a Worker can be
+    /// ahead of the page's, so the report of a boot can have a later instant than the click that crashes it.
     pub fn forget_boot(&mut self, node: NodeId, from: Instant) {
         self.news.retain(|(at, other, news)| *other != node || *at < from || !matches!(news, NodeNews::Began(_)));
     }

@@ -7,7 +7,8 @@ use base64::engine::general_purpose::{GeneralPurpose, NO_PAD};
 use base64::{Engine, alphabet};
 use percent_encoding::percent_decode_str;
 
-/// A link that was cut ends in the middle of a byte. It must still be read, so that the file's reader can say what is missing.
+/// A link that was cut ends in the middle of a byte. It must still be read, so that the file's reader can say what is
+/// missing.
 const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::URL_SAFE, NO_PAD.with_decode_allow_trailing_bits(true));
 
 /// The last character of every link. It has no value.

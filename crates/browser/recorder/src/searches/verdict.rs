@@ -1,6 +1,7 @@
 //! Finds the verdict on a change of Raft for the page.
 //!
-//! The search runs in a Worker of its own, on one thread, and never pauses: the page terminates the Worker to cancel it.
+//! The search runs in a Worker of its own, on one thread, and never pauses: the page terminates the Worker to cancel
+//! it.
 
 mod change;
 mod without_rule;

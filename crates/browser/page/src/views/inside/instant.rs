@@ -1,4 +1,5 @@
-//! The lower part of a card beside the unfolded timeline: the shown instant, with changes, messages in flight and notes.
+//! The lower part of a card beside the unfolded timeline: the shown instant, with changes, messages in flight and
+//! notes.
 
 use leptos::html::Input;
 use leptos::prelude::*;

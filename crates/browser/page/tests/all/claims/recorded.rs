@@ -61,8 +61,8 @@ pub(super) fn gaps(timeline: &EventIndex, end: Instant, ledger: &Ledger, finding
     }
 }
 
-/// Judges what each mark of the timeline says of its node. The ledger has only the end of each instant, so `was_down_briefly`
-/// reports whether a node was down within one.
+/// Judges what each mark of the timeline says of its node. The ledger has only the end of each instant, so
+/// `was_down_briefly` reports whether a node was down within one.
 pub(super) fn marks(
     timeline: &EventIndex,
     (from, end): (Instant, Instant),

@@ -171,7 +171,8 @@ fn visit(seed: u64, is_printing: bool, findings: &mut Findings) {
     monkey.enter(Setting::of(seed));
     // The rule can return to a cluster that its lack has damaged.
     let does_rule_return = matches!(Setting::of(seed), Setting::Without(_)) && seed / 4 % 4 == 2;
-    // A rule is switched off in a branch, where time stands still. In some visits, all moves fall into that one instant.
+    // A rule is switched off in a branch, where time stands still. In some visits, all moves fall into that one
+    // instant.
     let lets_branch_run = matches!(Setting::of(seed), Setting::Without(_)) && !(seed / 4).is_multiple_of(3);
     for made in 0..MOVES_A_VISIT {
         if does_rule_return && made == MOVES_A_VISIT / 2 {

@@ -10,7 +10,8 @@ use super::without_rule::verdict_without;
 
 /// Returns the verdict, or `None` if `goes_on` has stopped the work.
 ///
-/// `goes_on` gets [`VerdictReport::Judging`] many times a second, and [`VerdictReport::Stalled`] once, as soon as a stall is known.
+/// `goes_on` gets [`VerdictReport::Judging`] many times a second, and [`VerdictReport::Stalled`] once, as soon as a
+/// stall is known.
 pub fn judge_change(change: &ChangeOfRaft, mut goes_on: impl FnMut(VerdictReport) -> bool) -> Option<ChangeVerdict> {
     let mut has_told_stall = false;
     let report = |effort: Effort<'_>| {
