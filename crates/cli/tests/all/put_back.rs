@@ -113,7 +113,7 @@ fn a_cluster_whose_folders_were_all_put_back_goes_on_with_the_best_of_them() {
         drop(nodes);
         all.iter().for_each(|(machine, id)| put_back(machine, *id));
         let [second, third] = [b.start("--id 2"), c.start("--id 3")];
-        c.shows("/health", "the cluster goes on when every voter answers");
+        c.shows("/health", "the cluster goes on when every member answers");
         nodes = [a.start("--id 1"), second, third];
         assert_eq!(a.ask("qsize 1"), "3");
         nodes[0].says("Operations that only the replaced folders had are lost");

@@ -9,7 +9,7 @@
 //!
 //! If all folders were put back, no leader can admit it. The node then goes on without one, if
 //!
-//! 1. every voter has answered: those of its log, and those of its promise;
+//! 1. every member of its log has answered, and every voter of its promise. A learner may have become a voter since;
 //! 2. all nodes whose logs are not behind its own have the members that its log has; and
 //! 3. no node that has answered has the entry that it lacks.
 //!
@@ -82,7 +82,7 @@ pub enum Obstacle {
     HasEntry(NodeId),
     /// This node has other members, and its log is not behind.
     OtherMembers(NodeId),
-    /// This voter has not answered.
+    /// This member has not answered.
     Silent(NodeId),
 }
 
@@ -171,7 +171,7 @@ impl Promise {
     /// Checks whether a node whose folder was put back may go on without a leader.
     ///
     /// # Errors
-    /// The node must wait. An obstacle that only a person can remove comes before a voter that is silent.
+    /// The node must wait. An obstacle that only a person can remove comes before a member that is silent.
     pub fn may_go_on(&self, raft: &Raft<Replica>) -> Result<(), Obstacle> {
         let (me, members) = (raft.view().id, raft.view().configuration);
         let (Some(lack), Some(answers), Standing::Voter) = (self.lack, raft.rejoin_answers(), members.standing(me))
@@ -191,9 +191,9 @@ impl Promise {
         if let Some((other, _)) = answers.iter().find(|(_, answer)| knows_more(answer)) {
             return Err(Obstacle::OtherMembers(*other));
         }
-        let mut voters = voters_of(members).chain(self.voters.iter().copied());
-        let silent = voters.find(|voter| *voter != me && answers.iter().all(|(from, _)| from != voter));
-        silent.map_or(Ok(()), |voter| Err(Obstacle::Silent(voter)))
+        let mut possible_voters = members.ids().chain(self.voters.iter().copied());
+        let silent = possible_voters.find(|id| *id != me && answers.iter().all(|(from, _)| from != id));
+        silent.map_or(Ok(()), |id| Err(Obstacle::Silent(id)))
     }
 }
 

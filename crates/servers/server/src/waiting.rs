@@ -166,8 +166,8 @@ impl Wait<'_> {
             Reason::NoMajority if !self.hears_data() => None,
             _ if !self.hears_data() => Some("If no node has data any more, stop all nodes and restore a backup"),
             Reason::PutBack(_, None | Some(Obstacle::NotDue | Obstacle::Silent(_))) => Some(
-                "If the folders of all nodes are copies, the cluster goes on when every voter answers. \
-                 Only if the data of a voter is lost for good, stop all nodes and run `ftq store recover`",
+                "If the folders of all nodes are copies, the cluster goes on when every member answers. \
+                 Only if the data of a member is lost for good, stop all nodes and run `ftq store recover`",
             ),
             _ if can_elect => Some("Only if their data is lost for good, stop all nodes and run `ftq store recover`"),
             // Its original has the later data.

@@ -17,9 +17,26 @@ fn no_slip_does_harm_without_a_warning() {
 }
 
 #[test]
+fn a_copy_waits_for_a_learner_that_has_become_a_voter() {
+    check(9_021..9_022);
+}
+
+#[test]
 #[ignore = "takes minutes: cargo xtask test --only long"]
-fn no_slip_does_harm_in_many_seeds() {
-    check(2_000..30_000);
+fn no_slip_does_harm_in_seeds_up_to_11_000() {
+    check(2_000..11_000);
+}
+
+#[test]
+#[ignore = "takes minutes: cargo xtask test --only long"]
+fn no_slip_does_harm_in_seeds_up_to_20_000() {
+    check(11_000..20_000);
+}
+
+#[test]
+#[ignore = "takes minutes: cargo xtask test --only long"]
+fn no_slip_does_harm_in_seeds_up_to_30_000() {
+    check(20_000..30_000);
 }
 
 #[test]
