@@ -49,7 +49,8 @@ pub struct Teller {
     /// What is not told yet.
     entries: Journal,
     news: VecDeque<(Instant, NodeId, NodeNews)>,
-    /// The nodes whose news do not count until they are started again: see [`Record::Silent`].
+    /// The nodes whose news do not count until they are started again: see [`Record::Silent`]. That includes a
+    /// node that has ended while it booted.
     silent: Vec<NodeId>,
     /// The edits that the nodes do not follow yet, with their first instant.
     edits: Option<(Instant, Edits)>,
@@ -106,12 +107,6 @@ impl Teller {
         }
         let position = self.news.partition_point(|(then, other, _)| (*then, *other) <= (at, node));
         self.news.insert(position, (at, node, news));
-    }
-
-    /// Forgets that a node boots at this instant or later, because it has ended before. The clock of a Worker can be
-    /// ahead of the page's, so the report of a boot can have a later instant than the click that crashes it.
-    pub fn forget_boot(&mut self, node: NodeId, from: Instant) {
-        self.news.retain(|(at, other, news)| *other != node || *at < from || !matches!(news, NodeNews::Began(_)));
     }
 
     /// Returns the next instant that may add a sentence. It can be told when all nodes have got beyond it.

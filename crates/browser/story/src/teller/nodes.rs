@@ -39,8 +39,14 @@ impl Teller {
     #[deny(clippy::wildcard_enum_match_arm)]
     pub(super) fn carry_out(&mut self, act: &ToldAct) {
         match *act {
-            ToldAct::Crash(id) => self.stop(id),
-            ToldAct::Wipe(id) => self.wipe(id),
+            ToldAct::Crash(id) => {
+                self.ignore_unfinished_boot(id);
+                self.stop(id);
+            }
+            ToldAct::Wipe(id) => {
+                self.ignore_unfinished_boot(id);
+                self.wipe(id);
+            }
             ToldAct::Start(id) => {
                 self.add_nodes_up_to(id);
                 self.stop(id);
@@ -65,6 +71,14 @@ impl Teller {
             | ToldAct::Set(_)
             | ToldAct::Recover
             | ToldAct::Message(..) => {}
+        }
+    }
+
+    /// Keeps a node down that ends while it boots. The clock of a Worker can be ahead of the page's, so the report of
+    /// the boot can have a later instant than the click that has ended it.
+    fn ignore_unfinished_boot(&mut self, id: NodeId) {
+        if self.cluster.node(id).is_some_and(|node| node.runs() && !node.is_up()) {
+            self.silent.push(id);
         }
     }
 

@@ -154,11 +154,10 @@ impl LiveStory {
         };
         if let ToldAct::Crash(id) | ToldAct::Wipe(id) = action.acts[0]
             && let Some(heard) = self.forget(id)
+            && !self.has_servers
+            && heard.silent_from() < at
         {
-            self.teller.forget_boot(id, at);
-            if !self.has_servers && heard.silent_from() < at {
-                self.write(heard.silent_from(), Record::Silent(id));
-            }
+            self.write(heard.silent_from(), Record::Silent(id));
         }
         let id = action.id;
         self.write(at, Record::Action(action));
