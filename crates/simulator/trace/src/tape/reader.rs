@@ -21,7 +21,10 @@ pub struct TapeReader {
 struct NodeSlot {
     id: NodeId,
     incarnations: VecDeque<IncarnationReader>,
-    /// No later segment of this member has anything before `last`. The member with the lowest `reached` is next.
+    /// For each incarnation, the earliest start of those after it. The clock of a Worker can be ahead when the page ends
+    /// it, so its last steps can have later instants than the next boot.
+    later_starts: VecDeque<Instant>,
+    /// No later segment of the first incarnation has anything before `last`. The member with the lowest `reached` is next.
     last: Instant,
     reached: Instant,
 }
@@ -118,7 +121,13 @@ impl TapeReader {
     /// Adds a member with its incarnations, in their order.
     pub(super) fn add(&mut self, id: NodeId, incarnations: VecDeque<IncarnationReader>) {
         self.remaining += incarnations.iter().map(|one| one.slices.len()).sum::<usize>();
-        let mut slot = NodeSlot { id, incarnations, last: Instant(0), reached: Instant(0) };
+        let mut later_starts = VecDeque::new();
+        let mut earliest = Instant::NEVER;
+        for incarnation in incarnations.iter().rev() {
+            later_starts.push_front(earliest);
+            earliest = earliest.min(incarnation.slices.front().map_or(Instant::NEVER, Slice::at));
+        }
+        let mut slot = NodeSlot { id, incarnations, later_starts, last: Instant(0), reached: Instant(0) };
         slot.advance();
         self.slots.push(slot);
     }
@@ -136,8 +145,7 @@ impl TapeReader {
 
     /// Returns an instant before which no remaining segment has anything; `None` if none is left.
     pub fn earliest(&self) -> Option<Instant> {
-        let slots = self.slots.iter().filter(|slot| !slot.incarnations.is_empty());
-        slots.map(|slot| slot.last).min()
+        self.slots.iter().filter_map(|slot| Some(slot.last.min(*slot.later_starts.front()?))).min()
     }
 
     /// Reports whether the next segment says how a member starts, running or not. Such a segment comes by itself.
@@ -230,12 +238,47 @@ impl NodeSlot {
 
     /// Moves on to the member's next segment.
     fn advance(&mut self) {
-        while self.incarnations.pop_front_if(|one| one.slices.is_empty()).is_some() {}
+        while self.incarnations.pop_front_if(|one| one.slices.is_empty()).is_some() {
+            self.last = self.last.min(self.later_starts.pop_front().unwrap_or(Instant::NEVER));
+        }
         if let Some(slice) = self.incarnations.front().and_then(|one| one.slices.front()) {
             self.reached = self.reached.max(slice.at());
             if !matches!(slice, Slice::Steps { flushes_first: true, .. }) {
                 self.last = self.last.max(slice.at());
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn instant_of(segment: &NodeSegment) -> Instant {
+        match segment.segment {
+            TapeSegment::Began { at, .. } | TapeSegment::Ended { at } => at,
+            _ => unreachable!(),
+        }
+    }
+
+    #[test]
+    fn no_remaining_segment_is_before_the_earliest_instant_however_the_boots_overlap() {
+        // Each digit is the start or the length of one of three boots.
+        for digits in 0..4_u64.pow(6) {
+            let digit = |position: u32| digits / 4_u64.pow(position) % 4;
+            let segments = (0..3).flat_map(|boot| {
+                let start = digit(2 * boot);
+                let began = TapeSegment::Began { at: Instant(start), origin: Origin::State(Vec::new()) };
+                let ended = TapeSegment::Ended { at: Instant(start + digit(2 * boot + 1)) };
+                [began, ended].map(|segment| NodeSegment { node: NodeId(1), boot, segment })
+            });
+            let mut reader: TapeReader = segments.collect();
+            let mut promised = Instant(0);
+            while let Some(earliest) = reader.earliest() {
+                promised = promised.max(earliest);
+                assert!(instant_of(&reader.next().unwrap()) >= promised, "{digits}");
+            }
+            assert!(reader.next().is_none());
         }
     }
 }
