@@ -70,7 +70,16 @@ pub struct Gate {
     /// The addresses at which the folder has served since the log last confirmed one.
     served_at: Vec<String>,
     /// The process that counts as each peer.
-    processes: BTreeMap<NodeId, u64>,
+    processes: BTreeMap<NodeId, Counted>,
+}
+
+/// Which process counts as a peer.
+#[derive(Clone, Debug)]
+enum Counted {
+    /// This process, which has claimed this address.
+    Process(u64, Member),
+    /// None, until the next greeting. The log has given the peer another address since the last one.
+    Nobody,
 }
 
 impl Gate {
@@ -84,6 +93,7 @@ impl Gate {
     pub fn follow(&mut self, node: &Node, addresses: &Addresses) -> Option<&[String]> {
         let view = node.view();
         self.follow_disks(node);
+        self.follow_moves(addresses);
         self.own.history = (view.last_index() > LogIndex::ZERO)
             .then(|| History { epoch: view.term.epoch(), name: node.history().map(|name| name.to_string()) });
         let has_disk = self.own.history.is_some() && !view.is_rejoining;
@@ -100,6 +110,20 @@ impl Gate {
         self.served_at.insert(0, address);
         self.served_at.truncate(kept);
         Some(&self.served_at)
+    }
+
+    /// Stops counting a process whose member has moved away from it. Otherwise this node could admit it as a leader,
+    /// and then the member's acknowledged entries would be on another machine than the log says.
+    fn follow_moves(&mut self, addresses: &Addresses) {
+        for (id, counted) in &mut self.processes {
+            let known = addresses.of(*id);
+            if let Counted::Process(_, at) = counted
+                && known.claimed.is_none()
+                && known.logged.is_some_and(|logged| logged.name() != at.name() || logged.port != at.port)
+            {
+                *counted = Counted::Nobody;
+            }
+        }
     }
 
     /// Records the disks and the last entry. While the log only grows, this reads only its new entries.
@@ -135,7 +159,11 @@ impl Gate {
 
     /// Returns the address at which the host must look for the [`Occupant`] before [`Gate::admit`].
     pub fn address_to_ask(&self, addresses: &Addresses, peer: &Member, theirs: &Credentials) -> Option<Member> {
-        let known = addresses.of(peer.id);
+        let mut known = addresses.of(peer.id);
+        if matches!(self.processes.get(&peer.id), Some(Counted::Nobody)) {
+            // The host has not closed that connection yet.
+            known.reached = None;
+        }
         let is_second = known.reached.is_some() && !self.counts(peer.id, theirs.process);
         let holds = known.latest().filter(|holds| is_second || holds.address() != peer.address())?;
         // Behind a proxy, a member is reached at another address than it claims.
@@ -169,7 +197,7 @@ impl Gate {
                 }
             }
         }
-        self.processes.insert(peer.id, theirs.process);
+        self.processes.insert(peer.id, Counted::Process(theirs.process, peer.clone()));
         addresses.introduce(peer);
         Ok(())
     }
@@ -191,7 +219,7 @@ impl Gate {
 
     /// Reports whether a process still counts as the peer. The host closes the connections of any other.
     pub fn counts(&self, peer: NodeId, process: u64) -> bool {
-        self.processes.get(&peer).is_none_or(|counted| *counted == process)
+        self.processes.get(&peer).is_none_or(|counted| matches!(counted, Counted::Process(own, _) if *own == process))
     }
 }
 

@@ -22,6 +22,11 @@ fn a_copy_waits_for_a_learner_that_has_become_a_voter() {
 }
 
 #[test]
+fn a_process_stops_counting_when_the_log_moves_its_member_elsewhere() {
+    check(16_331..16_332);
+}
+
+#[test]
 #[ignore = "takes minutes: cargo xtask test --only long"]
 fn no_slip_does_harm_in_seeds_up_to_11_000() {
     check(2_000..11_000);
