@@ -26,6 +26,6 @@ jobs:
           tool: cargo-deny@0.22.3
       # These are the packages whose code people get.
       - run: |
-          for package in cli browser/page browser/recorder own-raft/viewer; do
+          for package in cli browser/page browser/recorder-worker own-raft/viewer; do
             cargo deny --locked --manifest-path "crates/$package/Cargo.toml" --exclude-dev check advisories licenses
           done

@@ -10,10 +10,9 @@ use std::path::Path;
 
 use ftqueue::Operation;
 use lessons::Lesson;
-use node::Epoch;
-use node::codec;
 use node::protocol::{FromNode, ToNode};
 use node::wal::{self, Identity};
+use node::{Epoch, codec};
 use raft_core::{MEMBERS_MAX, NodeId};
 use recorder::ReplayedRun;
 use server::api::body::{self, NewItems, NewQueue};
@@ -137,7 +136,7 @@ pub fn episode(bytes: &[u8]) {
                 .recording
                 .take_out()
                 .iter()
-                .any(|said| matches!(said, FromRecorder::Shown(Some(_)) | FromRecorder::Notice(_)))
+                .any(|said| matches!(said, FromRecorder::Shown(Some(_)) | FromRecorder::LinkRefused(_)))
         );
     }
 }
@@ -231,7 +230,7 @@ pub fn logs(bytes: &[u8]) {
 
 /// Reads a question about a value. It must be written again with the same meaning.
 pub fn question(bytes: &[u8]) {
-    use recorder::why::{Topic, WhichCall};
+    use causes::{Topic, WhichCall};
     match String::from_utf8_lossy(bytes).parse::<Topic>() {
         // Seconds are read as a floating-point number, which rounds the instants of more than a century.
         Ok(Topic::Call(WhichCall::At(at), _)) if at.0 >= 1 << 50 => {}

@@ -1,11 +1,10 @@
 //! Runs all fuzz targets on the saved corpus, and keeps the corpus up to date.
 
 use fuzz::{IDENTITY, SECOND_FILE, TARGETS, corpus};
-use node::Epoch;
 use node::client::Client;
 use node::clock::{Clock, ClockSetting};
 use node::protocol::ToNode;
-use node::{Replica, codec, wal};
+use node::{Epoch, Replica, codec, wal};
 use page_protocol::{ExportKind, Request, ToRecorder};
 use raft_core::{
     Configuration, Entry, HardState, Instant, LogIndex, Message, NodeId, Options, Payload, Standing, Term,
@@ -113,7 +112,7 @@ fn seeds() -> [(&'static str, Vec<Vec<u8>>); 15] {
         ("cluster-file", cluster_files()),
         ("http-body", bodies.map(|body| body.as_bytes().to_vec()).to_vec()),
         ("lesson", lessons.map(|text| text.as_bytes().to_vec()).to_vec()),
-        ("question", recorder::why::EXAMPLES.map(|text| text.as_bytes().to_vec()).to_vec()),
+        ("question", causes::EXAMPLES.map(|text| text.as_bytes().to_vec()).to_vec()),
         ("logs", logs.map(|text| text.as_bytes().to_vec()).to_vec()),
         ("foreign", foreign_files()),
         ("patterns", patterns_with_logs()),
@@ -319,7 +318,8 @@ fn recorder_of(scenario: &Scenario) -> Recorder {
     let _ = world.run_until(Instant(500_000), |_| false);
     // The recorder shows an instant only when every node has had a later input. A spare node rarely has one.
     world.act(&UserAction::SetTiming(scenario.settings.timing)).unwrap();
-    let mut recorder = Recorder::new(members, Clock::new(ClockSetting::starting_at(0.0)));
+    let mut recorder =
+        Recorder::new(members, Clock::new(ClockSetting::starting_at(0.0))).with_features(recorder_worker::features());
     recorder.recording.set_founders(scenario.settings.founders());
     for told in world.take_segments() {
         recorder.recording.add_segment(told.node, told.boot, told.segment);
@@ -333,10 +333,11 @@ fn recorder_of(scenario: &Scenario) -> Recorder {
 /// Returns the content of the link to the time around the start of that branch.
 fn episode_of(scenario: &Scenario) -> Vec<u8> {
     use page_protocol::{Answer, FromRecorder, Question, RunId};
-    use story::requests::{EpisodeRequest, Link, Passage};
+    use share::messages::LinkToPassage;
+    use story::requests::{Link, Passage};
     let mut recorder = recorder_of(scenario);
     let passage = Passage { run: RunId(1), from: Instant(300_000), until: Instant(600_000), ..Passage::default() };
-    let question = Question::Episode(node::codec::encode(&EpisodeRequest::Link(passage, None)));
+    let question = Question::from(&LinkToPassage(passage));
     recorder.receive(ToRecorder::Ask { number: 0, question });
     let Some(FromRecorder::Answer { answer: Answer::Bytes(bytes), .. }) = recorder.recording.take_out().pop() else {
         panic!("there is no link")

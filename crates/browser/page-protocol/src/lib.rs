@@ -5,13 +5,13 @@
 
 mod change;
 mod dare;
-mod decision;
 mod election;
 mod given_logs;
 mod harm;
 mod in_general;
 mod learn;
 mod line_uses;
+mod query;
 mod request;
 mod route;
 mod runs;
@@ -25,24 +25,24 @@ use node::clock::ClockSetting;
 use node::protocol::{AdminRequest, Resume, ToNode};
 use raft_core::{Instant, NodeId, Options, Rules};
 use serde::{Deserialize, Serialize};
+use trace::{ClientEvent, UserAction};
 
 pub use self::change::*;
 pub use self::dare::{DARES, DareView, Position as DarePosition, dare_without};
-pub use self::decision::*;
 pub use self::election::ElectionAccount;
 pub use self::given_logs::*;
 pub use self::harm::{Check, Earlier, Evidence, Finding, Harm, Receipt, Witnesses, restates_rule, violation_text};
 pub use self::in_general::{EventCard, InGeneral};
 pub use self::learn::*;
 pub use self::line_uses::{LineUses, UsesRequest};
-pub use self::request::{Answer, ConfirmableAction, ExportKind, Question, Request};
+pub use self::query::Query;
+pub use self::request::{Answer, ConfirmableAction, Envelope, ExportKind, Question, Request, Waits};
 pub use self::route::{Advance, Position, Route};
 pub use self::runs::*;
 pub use self::still::*;
 pub use self::teach::*;
 pub use self::timeline::{AxisMode, COLOURS, Gesture, Kinds, TimelineView, Tip, ViewRequest};
 pub use self::why::*;
-use trace::{ClientEvent, UserAction};
 
 /// Names a run: the live run is 0, the others count from 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -238,6 +238,8 @@ pub enum FromRecorder {
     },
     /// A notice for a person: what could not be done, and what helps.
     Notice(String),
+    /// A notice that the link to a run cannot be opened, so its run will not come.
+    LinkRefused(String),
     /// The timeline in words, for screen readers.
     Spoken {
         /// The first instant of the timeline.

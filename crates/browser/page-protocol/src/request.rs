@@ -4,7 +4,7 @@ use node::protocol::{MessageAction, MessageId, Recorded};
 use raft_core::{Instant, NodeId};
 use serde::{Deserialize, Serialize};
 
-use crate::{LogsRun, RunId, UsesRequest, ViewRequest};
+use crate::{RunId, UsesRequest, ViewRequest};
 
 /// A person's request about the runs or the shown instant.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -153,20 +153,42 @@ pub enum Question {
         /// The cluster of this page.
         own: String,
     },
-    /// Asks for an encoded [`super::LogsReport`] on the logs in this text.
-    Logs(String),
-    /// Shows a run for the logs in this text.
-    RunLogs(String, LogsRun),
     /// Asks for an [`super::Explanation`] of the shown instant: as JSON if the flag is set, and else encoded.
     Why(String, bool),
-    /// Carries out an encoded `story::requests::EpisodeRequest`.
-    Episode(Vec<u8>),
-    /// Carries out an encoded [`super::DecisionRequest`].
-    Decision(Vec<u8>),
-    /// Carries out an encoded `story::cards::CardRequest`.
-    Card(Vec<u8>),
+    /// A [`super::Query`].
+    Query(Envelope),
     /// Asks for an encoded pair: the first instant in the file of the shown run, and the bytes of this file.
     RunFile,
+}
+
+/// A [`super::Query`] on its way to the recorder.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Envelope {
+    pub(crate) name: String,
+    pub(crate) waits: Waits,
+    pub(crate) body: Vec<u8>,
+}
+
+/// What the recorder must have before it answers a question. Each variant includes those before it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Waits {
+    /// The answer comes at once.
+    ForNothing,
+    /// In the present, the replay must have caught up with what the page shows.
+    ForReplay,
+    /// The shown instant must have the inputs of all nodes.
+    ForCompleteInstant,
+}
+
+impl Question {
+    /// Returns what the recorder must have before it answers a question about the nodes.
+    pub fn waits(&self) -> Waits {
+        match self {
+            Question::Query(envelope) => envelope.waits,
+            Question::Why(..) => Waits::ForCompleteInstant,
+            _ => Waits::ForNothing,
+        }
+    }
 }
 
 /// An answer of the recorder.

@@ -1,30 +1,18 @@
-//! The page of FTQueue. It starts one Web Worker for each node, sends them what a person does, and draws what they
-//! report.
+//! The page of FTQueue: puts the kernel and the [`features`] together.
 //!
-//! The page decides nothing about Raft, and it shows nothing that a node has not reported. It exchanges typed messages
-//! with the Workers, encoded as bytes: no command is text, and nobody sends HTML.
+//! The page starts one Web Worker for each node, sends them what a person does, and draws what they report. It decides
+//! nothing about Raft, and it shows nothing that a node has not reported.
 //!
-//! Imports go one way, `start → views → shell → model → state`:
+//! | crate | job |
+//! |---|---|
+//! | `views` | read the model, and send it commands |
+//! | `shell` | passes on the browser's events, and carries out the model's effects |
+//! | `model` | the state machine that decides everything. It needs no browser, so the tests of this crate run it natively |
 //!
-//! - [`start`](self) opens the page. It is the only file that knows all others.
-//! - `views` read the model, and send it commands.
-//! - `shell` passes on the browser's events, and carries out the model's effects on Workers, storage, clipboard and address.
-//! - [`model`] is the state machine that decides everything. It needs no browser, so a native test runs the same code.
-//! - [`state`] has the values and plain functions that these use.
-//!
-//! A feature has the same name in each layer.
-//!
-//! Every visitor downloads this crate, so it is written for size. `cargo xtask dist` prints its weight.
+//! Every visitor downloads these crates, so they are written for size. `cargo xtask dist` prints their weight.
 
-// The component macro declares everything that it writes `pub`, whatever the component itself declares.
-#![cfg_attr(target_arch = "wasm32", allow(unreachable_pub))]
-
-pub mod model;
-pub mod state;
-
+pub mod features;
 #[cfg(target_arch = "wasm32")]
-mod shell;
+mod lazy_views;
 #[cfg(target_arch = "wasm32")]
 mod start;
-#[cfg(target_arch = "wasm32")]
-mod views;

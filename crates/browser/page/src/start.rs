@@ -1,18 +1,16 @@
 //! Opens the page: finds a cluster for this tab, shows it and starts its nodes.
-//!
-//! This is the only file that knows all others.
 
+use model::{Browser, Input, LinkKind, Opening, Topic};
+use shell::host::{self, model};
+use shell::layout::{self, Preset};
+use shell::nodes::{cluster_slot, other_cluster, previous_page};
+use shell::sharing::link;
+use shell::signals::signals;
+use shell::{address, browser, effects, frames, stored_settings};
+use views::ring::painter;
 use wasm_bindgen::prelude::*;
 
-use crate::model::{Browser, Input, LinkKind, Opening, Topic};
-use crate::shell::host::{self, model};
-use crate::shell::layout::{self, Preset};
-use crate::shell::nodes::{cluster_slot, other_cluster, previous_page};
-use crate::shell::sharing::link;
-use crate::shell::signals::signals;
-use crate::shell::{address, browser, effects, frames, stored_settings};
-use crate::views::layout::lazy_views;
-use crate::views::ring::painter;
+use crate::lazy_views;
 
 /// Opens the page. The document calls this once, after it has loaded this module.
 ///
@@ -21,6 +19,7 @@ use crate::views::ring::painter;
 /// # Errors
 /// Returns the reason if the page has no place for a cluster.
 #[wasm_bindgen]
+#[allow(unreachable_pub, reason = "JavaScript calls it")]
 pub async fn open_page() -> Result<(), JsValue> {
     console_error_panic_hook::set_once();
     open().await.map_err(JsValue::from)

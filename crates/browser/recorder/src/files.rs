@@ -9,19 +9,19 @@ mod persisted_runs;
 mod replayed_run;
 mod saved_runs;
 
+use std::collections::VecDeque;
+
+use page_protocol::Progress;
+
 pub use boots::{Boot, Boots};
 pub use exports::FilePart;
 pub use exports::raft_events::RaftEvents;
 pub(crate) use exports::raft_events::role_of;
-pub(crate) use opening::{OpenedRuns, Origin, add_opened, runs_of_link};
-pub(crate) use passages::link_to_passage;
+pub(crate) use opening::Origin;
+pub use opening::{OpenedRuns, add_opened, runs_of_link};
+pub use passages::link_to_passage;
 pub use replayed_run::{ReplayedRun, open_recording};
-pub use saved_runs::OPENED_BYTES_MAX;
-pub(crate) use saved_runs::{file_name, saved_run};
-
-use std::collections::VecDeque;
-
-use page_protocol::Progress;
+pub use saved_runs::{OPENED_BYTES_MAX, file_name, saved_run};
 
 /// The files and links that are being read or written.
 ///

@@ -4,12 +4,12 @@ use node::clock::Clock;
 use page_protocol::{Answer, ConfirmableAction, Question, Request, ToRecorder};
 use raft_core::NodeId;
 
+use crate::feature::{Feature, Features, keeps_order, needs_features};
+use crate::file_requests::with_file_requests;
 use crate::files::RunFiles;
 use crate::recording::{KEPT_BYTES_MAX, LongWork, Recording};
-use crate::toolbox;
-use crate::tools::{NoTools, Tools, keeps_order, needs_tools};
 
-/// The recorder of one cluster: its runs, their files, lessons and searches.
+/// The recorder of one cluster: its runs, their files, and the features.
 ///
 /// To drive it:
 ///
@@ -23,55 +23,59 @@ pub struct Recorder {
     pub recording: Recording,
     /// The files and links that are being read or written.
     pub files: RunFiles,
-    tools: Box<dyn Tools>,
-    /// The messages that wait for the code of the tools. `None` once it is there.
-    before_tools: Option<Vec<ToRecorder>>,
+    features: Features,
+    /// The messages that wait for the code of the features. `None` once it is there.
+    before_features: Option<Vec<ToRecorder>>,
     /// Whether that code has failed to arrive. Only a person's next request tries again.
-    have_tools_failed: bool,
+    have_features_failed: bool,
 }
 
 impl Recorder {
-    /// Returns a recorder that has no inputs yet, with the default memory limit.
+    /// Returns a recorder that has no inputs yet, with the default memory limit and no features.
     pub fn new(members: Vec<NodeId>, clock: Clock) -> Recorder {
         Recorder::keeping(members, clock, KEPT_BYTES_MAX)
     }
 
     /// Returns a recorder with another memory limit, in bytes: one for the live run, and the same once more for all other runs together.
     pub fn keeping(members: Vec<NodeId>, clock: Clock, bytes_max: usize) -> Recorder {
-        let mut recorder = Recorder::without_tools(members, clock, bytes_max);
-        recorder.take_tools(Some(toolbox::new()));
-        recorder
+        Recorder::without_features(members, clock, bytes_max).with_features(Vec::new())
     }
 
-    /// Returns a recorder that can only record and replay until [`Recorder::take_tools`].
-    pub(crate) fn without_tools(members: Vec<NodeId>, clock: Clock, bytes_max: usize) -> Recorder {
+    /// Gives a new recorder its features.
+    pub fn with_features(mut self, features: Vec<Box<dyn Feature>>) -> Recorder {
+        self.take_features(Some(with_file_requests(features)));
+        self
+    }
+
+    /// Returns a recorder that can only record and replay until [`Recorder::take_features`].
+    pub fn without_features(members: Vec<NodeId>, clock: Clock, bytes_max: usize) -> Recorder {
         Recorder {
             recording: Recording::new(members, clock, bytes_max),
             files: RunFiles::default(),
-            tools: Box::new(NoTools),
-            before_tools: Some(Vec::new()),
-            have_tools_failed: false,
+            features: Features::default(),
+            before_features: Some(Vec::new()),
+            have_features_failed: false,
         }
     }
 
-    /// Reports whether the host should fetch the tools. For an ablated run, they find the missing rule by themselves.
-    pub fn wants_tools(&self) -> bool {
-        let is_ablated = || !self.have_tools_failed && self.recording.run_shown().is_ablated();
-        self.before_tools.as_ref().is_some_and(|waiting| !waiting.is_empty() || is_ablated())
+    /// Reports whether the host should fetch the features. For an ablated run, they find the missing rule by themselves.
+    pub fn wants_features(&self) -> bool {
+        let is_ablated = || !self.have_features_failed && self.recording.run_shown().is_ablated();
+        self.before_features.as_ref().is_some_and(|waiting| !waiting.is_empty() || is_ablated())
     }
 
-    /// Handles the messages that have waited for the tools. Without tools, it refuses those that need them.
-    pub(crate) fn take_tools(&mut self, tools: Option<Box<dyn Tools>>) {
+    /// Handles the messages that have waited for the features. Without features, it refuses those that need them.
+    pub fn take_features(&mut self, features: Option<Vec<Box<dyn Feature>>>) {
         const MISSING: &str = "Part of the page did not load. Check the connection and reload the page.";
-        let waiting = self.before_tools.take().unwrap_or_default();
-        self.have_tools_failed = tools.is_none();
-        match tools {
-            Some(tools) => self.tools = tools,
-            None => self.before_tools = Some(Vec::new()),
+        let waiting = self.before_features.take().unwrap_or_default();
+        self.have_features_failed = features.is_none();
+        match features {
+            Some(features) => self.features = Features(features),
+            None => self.before_features = Some(Vec::new()),
         }
         for message in waiting {
             match message {
-                _ if !(self.have_tools_failed && needs_tools(&message)) => self.receive(message),
+                _ if !(self.have_features_failed && needs_features(&message)) => self.receive(message),
                 ToRecorder::Ask { number, .. } => self.recording.answer(number, Answer::Refused(MISSING.to_owned())),
                 _ => self.recording.notify(MISSING.to_owned()),
             }
@@ -83,14 +87,14 @@ impl Recorder {
         let recording = &mut self.recording;
         let mut more = self.files.continue_opening(recording)
             | recording.live_mut().work(steps_max)
-            | self.tools.work(recording, &mut self.files)
+            | self.features.work(recording, &mut self.files)
             | recording.read_uses()
             | recording.continue_story()
             | recording.replay_undone_run(steps_max);
         // Work that a person waits for comes first.
         if !self.is_busy() {
-            let lesson_start = self.tools.untouched_lesson_start(&self.recording);
-            more |= self.files.work_on_persisted_runs(&mut self.recording, lesson_start);
+            let unsaved = self.features.unsaved_run(&self.recording);
+            more |= self.files.work_on_persisted_runs(&mut self.recording, unsaved);
         }
         self.recording.finish_work();
         self.answer_waiting_questions();
@@ -102,7 +106,7 @@ impl Recorder {
         self.recording.has_waiting_question()
             || self.recording.followed.is_awaited()
             || self.recording.is_telling()
-            || self.tools.is_busy()
+            || self.features.is_busy()
             || self.files.is_busy()
     }
 
@@ -114,13 +118,13 @@ impl Recorder {
     /// Prepares the messages for the page's next frame: the shown instant and everything around it, if they have changed. `wall_ms` is
     /// the page's wall clock in milliseconds.
     pub fn frame(&mut self, wall_ms: f64) {
-        let Recorder { recording, files, tools, .. } = self;
+        let Recorder { recording, files, features, .. } = self;
         recording.start_frame(wall_ms);
-        let was_stale = tools.send_instant(recording, wall_ms);
+        let was_stale = features.send_instant(recording, wall_ms);
         recording.send_panel(was_stale, |recording| LongWork {
-            opening: files.opening_progress().or(tools.progress()),
+            opening: files.opening_progress().or(features.progress()),
             exporting: files.export_progress(),
-            is_saved: files.is_saved_for_next_visit(recording, tools.untouched_lesson_start(recording)),
+            is_saved: files.is_saved_for_next_visit(recording, features.unsaved_run(recording)),
         });
         recording.send_uses(wall_ms, was_stale);
         recording.send_election();
@@ -134,8 +138,8 @@ impl Recorder {
     /// Checks the clients' answers in the live run, and saves branches and notes for the next visit if they have changed.
     pub fn judge(&mut self) {
         self.recording.judge();
-        let lesson_start = self.tools.untouched_lesson_start(&self.recording);
-        self.files.save_for_next_visit(&mut self.recording, lesson_start);
+        let unsaved = self.features.unsaved_run(&self.recording);
+        self.files.save_for_next_visit(&mut self.recording, unsaved);
     }
 
     /// Opens the run of a link. `link` is the text after the `=` of its fragment.
@@ -156,14 +160,14 @@ impl Recorder {
     /// Handles the result of [`FileCommand::Commit`](crate::FileCommand::Commit). After an error, the old epoch is still in force.
     pub fn committed(&mut self, outcome: Result<(), String>) {
         if self.recording.committed(outcome) {
-            self.tools.abandon();
+            self.features.abandon();
         }
     }
 
     /// Handles a message from the page. A message about the shown instant waits until that instant is complete.
     pub fn receive(&mut self, message: ToRecorder) {
-        if let Some(waiting) = &mut self.before_tools
-            && (needs_tools(&message) || (!waiting.is_empty() && keeps_order(&message)))
+        if let Some(waiting) = &mut self.before_features
+            && (needs_features(&message) || (!waiting.is_empty() && keeps_order(&message)))
         {
             return waiting.push(message);
         }
@@ -188,21 +192,21 @@ impl Recorder {
 
     fn handle_message(&mut self, message: ToRecorder) {
         match message {
-            _ if needs_tools(&message) => self.tools.handle(&mut self.recording, &mut self.files, message),
-            // The tools have taken the first four, and the host the others.
+            _ if needs_features(&message) => self.features.handle(&mut self.recording, &mut self.files, message),
+            // The features have taken the first four, and the host the others.
             ToRecorder::Learn(_)
             | ToRecorder::Teach(_)
             | ToRecorder::OpenFile { .. }
             | ToRecorder::OpenFoundRun { .. }
             | ToRecorder::Begin { .. }
             | ToRecorder::Attach { .. } => {}
-            ToRecorder::Timeline(gesture) => self.recording.gesture(gesture, self.tools.awaits_instant()),
+            ToRecorder::Timeline(gesture) => self.recording.gesture(gesture, self.features.awaits_instant()),
             ToRecorder::Posted { node, boot, segments } => self.recording.expect_segments(node, boot, segments),
             ToRecorder::Seen(seen) => self.recording.note_seen(seen),
             ToRecorder::Ended { node, boot, at } => self.recording.end_boot(node, boot, at),
             ToRecorder::Stopped { boots } => {
                 if self.recording.stopped(boots) {
-                    self.tools.abandon();
+                    self.features.abandon();
                 }
             }
             ToRecorder::Wiped { node, at } => {
@@ -231,7 +235,7 @@ impl Recorder {
             }
             ToRecorder::Do(request) => self.carry_out(request),
             ToRecorder::Act(act) => {
-                self.recording.watch_for_violation(&mut *self.tools, |recording, filter| recording.act(&act, filter))
+                self.recording.watch_for_violation(&mut self.features, |recording, filter| recording.act(&act, filter))
             }
             ToRecorder::OpenLink(link) => self.files.open_another_link(&mut self.recording, &link),
             ToRecorder::Ask { number, question } => self.answer_question(number, question),
@@ -252,7 +256,7 @@ impl Recorder {
                 self.recording.answer(number, Answer::Json(timings));
             }
             Question::Check { node, recorded } => self.recording.request_check(number, node, recorded),
-            // The tools have taken all others.
+            // The features have taken all others.
             _ => {
                 self.recording.answer(number, Answer::Refused("this recorder has no access to files".to_owned()));
             }
@@ -276,11 +280,13 @@ impl Recorder {
                 self.recording.rewrite_epoch_record();
                 self.files.save_runs_again();
             }
-            Request::Extend => self.recording.watch_for_violation(&mut *self.tools, |recording, _| recording.extend()),
+            Request::Extend => {
+                self.recording.watch_for_violation(&mut self.features, |recording, _| recording.extend())
+            }
             Request::Ask(ConfirmableAction::GoLive) => self.recording.ask_go_live(),
             Request::Confirm(ConfirmableAction::GoLive) => self.recording.go_live(),
             Request::Ask(ConfirmableAction::Recover) => self.recording.ask_recover(),
-            Request::Confirm(ConfirmableAction::Recover) => self.recording.recover_shown(&mut *self.tools),
+            Request::Confirm(ConfirmableAction::Recover) => self.recording.recover_shown(&mut self.features),
             Request::RecoverLive(running) => self.recording.recover_by_itself(&running),
             Request::Ask(ConfirmableAction::UndoGoingBack) => self.recording.ask_undo(),
             Request::Confirm(ConfirmableAction::UndoGoingBack) => self.recording.undo(),
@@ -299,8 +305,8 @@ impl Recorder {
             Request::OpenCluster(name) => self.recording.open_cluster(name),
             // The Worker handles this: only it has access to files.
             Request::DeleteUnused { .. } => {}
-            Request::CancelOpening if !self.files.is_opening() && self.tools.is_busy() => {
-                self.tools.cancel(&mut self.recording)
+            Request::CancelOpening if !self.files.is_opening() && self.features.is_busy() => {
+                self.features.cancel(&mut self.recording)
             }
             Request::CancelOpening => self.files.cancel_opening(&mut self.recording),
             Request::CancelExport => self.files.cancel_export(&mut self.recording),
@@ -317,9 +323,9 @@ impl Recorder {
             Request::Rename(name) => self.recording.name(self.recording.view.run, &name),
             Request::Note(text) => self.recording.note(&text),
             Request::Grab(to, message) => self.recording.grab(to, message),
-            Request::AlterMessage(action) => self.recording.alter_message(action, &mut *self.tools),
+            Request::AlterMessage(action) => self.recording.alter_message(action, &mut self.features),
             Request::View(request) => self.recording.change_view(request),
-            // The tools have taken these.
+            // The features have taken these.
             Request::PlayChanges | Request::Export(_) | Request::SaveState(_) | Request::SaveActivity(_) => {}
         }
     }
@@ -333,16 +339,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn questions_keep_their_order_while_the_tools_load_and_are_refused_if_that_fails() {
+    fn questions_keep_their_order_while_the_features_load_and_are_refused_if_that_fails() {
         let mut recorder =
-            Recorder::without_tools(vec![NodeId(1)], Clock::new(ClockSetting::starting_at(0.0)), KEPT_BYTES_MAX);
+            Recorder::without_features(vec![NodeId(1)], Clock::new(ClockSetting::starting_at(0.0)), KEPT_BYTES_MAX);
         for arrives in [false, true] {
-            assert!(!recorder.wants_tools());
+            assert!(!recorder.wants_features());
             for (number, question) in [(1, Question::Trace), (2, Question::Timings)] {
                 recorder.receive(ToRecorder::Ask { number, question });
             }
-            assert!(recorder.wants_tools() && recorder.recording.take_out().is_empty());
-            recorder.take_tools(arrives.then(toolbox::new));
+            assert!(recorder.wants_features() && recorder.recording.take_out().is_empty());
+            recorder.take_features(arrives.then(|| with_file_requests(Vec::new())));
             let answered = recorder.recording.take_out().into_iter().map(|said| match said {
                 FromRecorder::Answer { number, answer } => (number, matches!(answer, Answer::Json(_))),
                 other => panic!("{other:?}"),

@@ -2,7 +2,7 @@
 
 mod ablation;
 mod branches;
-pub(crate) mod cluster_names;
+pub mod cluster_names;
 mod deleted_runs;
 mod earlier_commits;
 mod elections;
@@ -15,7 +15,7 @@ mod members;
 mod pending_instant;
 mod pending_question;
 mod retention;
-pub(crate) mod rollback;
+pub mod rollback;
 mod rollback_cost;
 mod routes;
 mod run_limit;
@@ -25,14 +25,6 @@ mod state_checks;
 mod stories;
 pub(crate) mod timeline_view;
 mod view;
-
-pub(crate) use branches::ActionFilter;
-pub(crate) use empty_starts::empty_start;
-pub use rollback::FileCommand;
-pub(crate) use run_limit::RUNS_MAX;
-pub(crate) use sides::{cuts_of_scenario, repetition};
-pub(crate) use stories::{StoryLimit, closes, violation_of};
-pub(crate) use view::{LongWork, timing_of};
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -45,7 +37,15 @@ use trace::tape::{BeginError, TAPE_BYTES_MAX, TapeSegment};
 use self::state_checks::Check;
 use self::view::View;
 use crate::run::Run;
+pub(crate) use branches::ActionFilter;
+pub use empty_starts::empty_start;
+pub use rollback::FileCommand;
+pub use run_limit::RUNS_MAX;
+pub use sides::{cuts_of_scenario, repetition};
+pub use stories::{StoryLimit, closes, violation_of};
 use timeline_view::control::TimelineControl;
+pub(crate) use view::LongWork;
+pub use view::timing_of;
 
 /// The number of calls of [`Recorder::judge`](crate::Recorder::judge) after which the live run starts without the members that have not reported: they may
 /// never start.
@@ -64,15 +64,15 @@ pub struct Recording {
     founders: Vec<NodeId>,
     clock: Clock,
     /// The virtual time at the last frame.
-    pub(crate) now: Instant,
+    pub now: Instant,
     /// The speed of virtual time; 0 while it stands still.
     pub(crate) rate: f64,
     /// Always contains [`LIVE`].
-    pub(crate) runs: BTreeMap<RunId, Run>,
+    pub runs: BTreeMap<RunId, Run>,
     /// The number of the next run. Numbers are never used twice.
-    pub(crate) next_run: u32,
+    pub next_run: u32,
     /// Deleted runs that can be restored, oldest deletion first.
-    pub(crate) deleted: Vec<deleted_runs::Deleted>,
+    pub deleted: Vec<deleted_runs::Deleted>,
     /// Whether a notice has said that few more runs fit, and that is still so.
     has_warned_of_limit: bool,
     /// The memory limit of the live run, in bytes.
@@ -82,8 +82,10 @@ pub struct Recording {
     /// The number of such calls for which the live run has waited for the inputs of an unknown node.
     waits_for_node: u32,
     segment_counts: gaps::SegmentCounts,
-    pub(crate) view: View,
-    pub(crate) timeline: TimelineControl,
+    /// The shown run and instant.
+    pub view: View,
+    /// What the timeline shows, and how a person has moved it.
+    pub timeline: TimelineControl,
     /// Requests to compare a node's state with the tape.
     checks: Vec<Check>,
     /// The latest durations of each kind of work, in microseconds, oldest first.
@@ -96,9 +98,9 @@ pub struct Recording {
     election: elections::Explained,
     stories: stories::Stories,
     /// Whether files are opened and created in small steps: see [`Recording::work_in_steps`].
-    pub(crate) works_in_steps: bool,
+    pub works_in_steps: bool,
     /// Messages for the page that the host has not taken yet.
-    pub(crate) out: Vec<FromRecorder>,
+    pub out: Vec<FromRecorder>,
 }
 
 impl Recording {
@@ -197,11 +199,12 @@ impl Recording {
     }
 
     /// Shows a notice on the page.
-    pub(crate) fn notify(&mut self, text: String) {
+    pub fn notify(&mut self, text: String) {
         self.out.push(FromRecorder::Notice(text));
     }
 
-    pub(crate) fn look(&mut self, at: Option<Instant>) {
+    /// Shows an instant of the shown run, or its present.
+    pub fn look(&mut self, at: Option<Instant>) {
         (self.view.at, self.view.on_route) = (at, None);
         // The open question was about the previous instant.
         self.rollback.confirmation = None;
@@ -209,11 +212,12 @@ impl Recording {
     }
 
     /// Returns the end of a run; for the live run, that is the present.
-    pub(crate) fn end_of(&self, run: &Run) -> Instant {
+    pub fn end_of(&self, run: &Run) -> Instant {
         end_of(run, self.now)
     }
 
-    pub(crate) fn show(&mut self, run: RunId) {
+    /// Shows a run, if it exists.
+    pub fn show(&mut self, run: RunId) {
         if self.runs.contains_key(&run) {
             self.view.run = run;
             self.rollback.confirmation = None;
@@ -302,6 +306,6 @@ fn end_of(run: &Run, now: Instant) -> Instant {
 }
 
 /// Returns the text, shortened to [`TEXT_BYTES_MAX`].
-pub(crate) fn cut(text: &str) -> String {
+pub fn cut(text: &str) -> String {
     text[..text.floor_char_boundary(TEXT_BYTES_MAX)].to_owned()
 }

@@ -32,11 +32,11 @@ use timeline::EventIndex;
 use trace::tape::{InFlightFrame, NodeSegment, TapeSegment};
 use trace::{CallNumber, ClientEvent, Faults, InProgress, RunEvent, SimulatedFault, UserAction};
 
-pub(crate) use self::continuation::Continuation;
-pub(crate) use self::events::events_since;
+pub use self::continuation::Continuation;
+pub use self::events::events_since;
 use self::external_event::{ExternalEvent, lasting};
 pub(crate) use self::in_progress::MadeRequest;
-pub(crate) use self::journal::Mark;
+pub use self::journal::Mark;
 pub(crate) use self::linked::{FirstLinked, Linked};
 use findings::{Decision, Failures};
 use packed_log::PackedLog;
@@ -47,7 +47,7 @@ pub(crate) const LIVE_NAME: &str = "Live";
 /// The start of the key of a fault that stands for a gap in the recording.
 pub(crate) const GAP: &str = "gap ";
 /// The maximum number of events that one extension of a branch runs. More would take longer than a person waits.
-pub(crate) const EVENTS_AT_ONCE_MAX: u64 = 400_000;
+pub const EVENTS_AT_ONCE_MAX: u64 = 400_000;
 /// The memory limit of a branch, in bytes.
 const BRANCH_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// A tape can always take one part in so many of the run's memory limit, however large the timeline is.
@@ -56,40 +56,43 @@ const TAPE_PART: usize = 4;
 const LIVES_UNDER_WAY_MAX: usize = 4 * MEMBERS_MAX;
 
 /// A run with its timeline, its notes and everything that it is rebuilt from.
-pub(crate) struct Run {
-    pub(crate) id: RunId,
+pub struct Run {
+    /// Its number.
+    pub id: RunId,
     /// Tells runs apart by its address. A rollback or a rebuilt branch gives the same `id` to another run.
-    pub(crate) identity: Rc<()>,
-    pub(crate) name: String,
+    pub identity: Rc<()>,
+    /// Its name in the list of runs.
+    pub name: String,
     /// The names that a person has given its first nodes. Its branches inherit them.
-    pub(crate) node_names: Vec<String>,
+    pub node_names: Vec<String>,
     /// Whether it belongs to the history of the page's own cluster, or continues from it. Runs from files and links do not.
     pub(crate) is_own: bool,
     /// Whether a person has acted in it during this visit.
-    pub(crate) is_acted_on: bool,
+    pub is_acted_on: bool,
     /// Whether the page has computed it from a question or from the link to an episode, and can do so again.
-    pub(crate) is_computed: bool,
+    pub is_computed: bool,
     /// Whether it belongs to the open lesson, which takes it away again unless the learner adds to it.
-    pub(crate) is_in_lesson: bool,
+    pub is_in_lesson: bool,
     /// Its end at the time when a person changed the name with which it was opened.
     pub(crate) renamed_at: Option<Instant>,
     /// The journal that a page has written. A branch derives its own, and that of any other run is guessed.
-    pub(crate) journal: Option<Journal>,
+    pub journal: Option<Journal>,
     /// The run that it continues from, and at which instant.
-    pub(crate) branched_from: Option<(RunId, Instant)>,
+    pub branched_from: Option<(RunId, Instant)>,
     /// The recorded node inputs and the checkers.
-    pub(crate) checked_run: CheckedRun,
+    pub checked_run: CheckedRun,
     /// All events, for the timeline.
-    pub(crate) event_index: EventIndex,
+    pub event_index: EventIndex,
     /// `Some` only in a branch.
-    pub(crate) branch: Option<Branch>,
+    pub branch: Option<Branch>,
     /// The events that no node reports. A replay of the tape does not produce them, so they are stored for files and exports.
     off_tape: PackedLog<ExternalEvent>,
     /// The calls of a scenario, for its branches. Files and exports get them from its world.
     scenario_calls: PackedLog<ExternalEvent>,
     /// The requests about the members or the leader, oldest first, unless the run is a branch.
     pub(crate) requests: Vec<MadeRequest>,
-    pub(crate) notes: BTreeMap<Instant, String>,
+    /// The notes that a person has put on its instants.
+    pub notes: BTreeMap<Instant, String>,
     /// The verdict of the simulated world in which a scenario ran. Such a run is not checked a second time.
     pub(crate) judged_elsewhere: Option<Verdict>,
     /// What that world has found, also in a branch of the scenario.
@@ -99,15 +102,15 @@ pub(crate) struct Run {
     epoch: Option<node::Epoch>,
     edited_steps: edited::EditedSteps,
     /// The scenario, if the run comes from a `.ftq` file of the simulator.
-    pub(crate) scenario: Option<Scenario>,
+    pub scenario: Option<Scenario>,
     /// The links that this scenario has cut.
-    pub(crate) scenario_cuts: Option<ScenarioCuts>,
+    pub scenario_cuts: Option<ScenarioCuts>,
     /// The rules of which each would have prevented its violation, once the run was repeated to find them.
-    pub(crate) preventing: Option<Vec<Rule>>,
+    pub preventing: Option<Vec<Rule>>,
     /// A summary of the events since a task on this run began.
-    pub(crate) past: Option<lessons::Past>,
+    pub past: Option<lessons::Past>,
     /// What the link to an episode has said of it, if it comes from one.
-    pub(crate) linked: Option<Linked>,
+    pub linked: Option<Linked>,
     /// While a lesson hides the end of the run: the last visible instant, and the whole timeline.
     hidden: Option<(Instant, EventIndex)>,
     faults: Faults,
@@ -116,25 +119,27 @@ pub(crate) struct Run {
 }
 
 /// The simulated part of a branch. `frames`, `in_progress`, `seed` and `acts` are enough to rebuild it.
-pub(crate) struct Branch {
+pub struct Branch {
     /// The messages in flight at its start, as far as the recorder knew them when it created the branch.
-    pub(crate) frames: Vec<InFlightFrame>,
+    pub frames: Vec<InFlightFrame>,
     /// What it continues. `None` in branches of earlier versions, which dropped all that.
-    pub(crate) in_progress: Option<InProgress>,
+    pub in_progress: Option<InProgress>,
     /// The calls of `in_progress` that earlier runs have reported: their clients and numbers.
     call_numbers: BTreeMap<u16, CallNumber>,
-    pub(crate) seed: u64,
+    /// The seed of its timeouts and delays.
+    pub seed: u64,
     /// The hashes of all nodes and disks at its start, as far as the recorder knew them when it created the branch.
     pub(crate) start_hashes: [u64; 2],
     /// What a person did in the branch.
-    pub(crate) acts: Vec<(Instant, UserAction)>,
+    pub acts: Vec<(Instant, UserAction)>,
     /// One for each of these acts.
-    pub(crate) marks: Vec<Mark>,
+    pub marks: Vec<Mark>,
     /// The number of its next action.
     next_action: ActionId,
     /// The lasting faults of the runs before it.
     inherited: Vec<SimulatedFault>,
-    pub(crate) world: World<'static>,
+    /// The simulated cluster, at the end of the branch.
+    pub world: World<'static>,
 }
 
 impl Branch {
@@ -233,7 +238,7 @@ impl Run {
 
     /// Creates a branch that continues from an instant of `parent`. `frames` are the messages in flight at that instant. The recorder can learn
     /// of more of them later, so a branch is always rebuilt with the frames of the first time. The same holds for `in_progress`.
-    pub(crate) fn branch(
+    pub fn branch(
         parent: &Run,
         id: RunId,
         at: Instant,
@@ -357,7 +362,7 @@ impl Run {
     }
 
     /// Runs a branch until this instant, then replays and checks the new part.
-    pub(crate) fn extend(&mut self, until: Instant) {
+    pub fn extend(&mut self, until: Instant) {
         if self.hidden.is_some() {
             return;
         }
@@ -428,13 +433,13 @@ impl Run {
     }
 
     /// Returns the events of all client calls, in order, with the number of the client.
-    pub(crate) fn client_events(&self) -> impl Iterator<Item = (Instant, u16, ClientEvent)> {
+    pub fn client_events(&self) -> impl Iterator<Item = (Instant, u16, ClientEvent)> {
         let events = self.off_tape.iter();
         events.filter_map(|(at, what)| what.client_event().map(|(client, event)| (at, client, event)))
     }
 
     /// Returns the start and the end of all faults: the instant, the key, and the description if the fault started.
-    pub(crate) fn fault_events(&self) -> impl Iterator<Item = (Instant, String, Option<String>)> {
+    pub fn fault_events(&self) -> impl Iterator<Item = (Instant, String, Option<String>)> {
         self.off_tape.iter().filter_map(|(at, what)| {
             let (fault, text) = match what {
                 ExternalEvent::FaultBegan(fault, text) => (fault, Some(text)),
@@ -446,7 +451,7 @@ impl Run {
     }
 
     /// Returns the instant from which no checker has judged the run, if there is one.
-    pub(crate) fn unjudged_since(&self) -> Option<Instant> {
+    pub fn unjudged_since(&self) -> Option<Instant> {
         match &self.judged_elsewhere {
             Some(verdict) => verdict.unjudged.as_ref().map(|_| Instant(0)),
             None => self.checked_run.unjudged_since(),
@@ -459,23 +464,23 @@ impl Run {
     }
 
     /// Returns the first instant that is on this run's own tape.
-    pub(crate) fn first(&self) -> Instant {
+    pub fn first(&self) -> Instant {
         self.checked_run.tape.kept_from().max(self.left())
     }
 
     /// Returns the instant of the first state on this run's own tape. The run of a link can begin long after 0.
-    pub(crate) fn first_state(&self) -> Instant {
+    pub fn first_state(&self) -> Instant {
         let earliest = self.checked_run.tape.reader(self.first(), Instant::NEVER).earliest();
         earliest.unwrap_or_default().max(self.first())
     }
 
     /// Returns the instant at which it continues from another run, or 0.
-    pub(crate) fn left(&self) -> Instant {
+    pub fn left(&self) -> Instant {
         self.branched_from.map_or(Instant(0), |(_, at)| at)
     }
 
     /// Returns the last instant of the run.
-    pub(crate) fn end(&self) -> Instant {
+    pub fn end(&self) -> Instant {
         // A guarantee can be violated while no node does anything.
         let violation = self.judged_elsewhere.as_ref().and_then(|judged| judged.violation.as_ref());
         let violated_at = violation.map_or(Instant(0), |violation| violation.at);
@@ -486,7 +491,7 @@ impl Run {
     }
 
     /// Makes the run appear to end at an instant, or shows all of it again.
-    pub(crate) fn hide_after(&mut self, last: Option<Instant>) {
+    pub fn hide_after(&mut self, last: Option<Instant>) {
         if let Some((_, whole)) = self.hidden.take() {
             self.event_index = whole;
         }
@@ -509,7 +514,7 @@ const CHECKED_ON_TAPE: &str = "a branch is checked on its tape, not in its world
 const REMEMBERED_US: u64 = 120_000_000;
 
 /// How long a branch runs after an action, and with each extension.
-pub(crate) const GOES_ON: Duration = Duration::from_millis(2_000);
+pub const GOES_ON: Duration = Duration::from_millis(2_000);
 
 #[cfg(test)]
 mod tests;

@@ -30,10 +30,9 @@ mod writing;
 
 use std::ops::Range;
 
-use node::Node;
 use node::bounded_decode::{BoundedDecodeError, take_within};
-use node::codec;
 use node::protocol::AdminRequest;
+use node::{Node, codec};
 use page_protocol::RunId;
 use raft_core::{Instant, MEMBERS_MAX, NodeId, Rule};
 use serde::{Deserialize, Serialize};
@@ -44,10 +43,11 @@ use trace::{Alteration, ClientEvent, UserAction};
 use self::compat::{WITHOUT_COMPARISON, WITHOUT_REVISION};
 pub use self::error::RunFileError;
 use self::frames::FrameReader;
-pub(crate) use self::link_text::{from_base64, to_base64};
+pub use self::link_text::{from_base64, to_base64};
 pub(crate) use self::unanswered::Unanswered;
 use self::unanswered::check_unanswered;
-pub(crate) use self::writing::{write_in_steps, write_sections};
+pub use self::writing::write_in_steps;
+pub(crate) use self::writing::write_sections;
 use crate::BUILD;
 use crate::run::Mark;
 use crate::task::{self, Yielder};
@@ -94,8 +94,9 @@ const VERSION: u8 = 23;
 
 /// Everything that a file contains: a first run, its branches, and the view of them.
 #[derive(Debug)]
-pub(crate) struct SavedRun {
-    pub(crate) head: Head,
+pub struct SavedRun {
+    /// Everything but the inputs of the nodes.
+    pub head: Head,
     pub(crate) root: Root,
     /// The events of client calls in the first run, with the number of the client.
     pub(crate) client_events: Vec<(Instant, u16, ClientEvent)>,
@@ -120,7 +121,7 @@ pub(crate) struct Journals {
 
 /// The first part of a file: everything except the node inputs and client calls of the first run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Head {
+pub struct Head {
     /// The number of nodes at the start. They are numbered from 1. Each further node exists from its first state on.
     pub(crate) members: u8,
     /// The name of the first run.
@@ -128,9 +129,10 @@ pub(crate) struct Head {
     /// The faults of the first run: when each started or ended, its key, and its description if it started.
     pub(crate) faults: Vec<(Instant, String, Option<String>)>,
     /// The notes of the first run.
-    pub(crate) notes: Vec<(Instant, String)>,
+    /// The notes that a person has put on its instants.
+    pub notes: Vec<(Instant, String)>,
     /// The branches, each after the run that it continues from. The first run has number 0, the branches count from 1.
-    pub(crate) branches: Vec<SavedBranch>,
+    pub branches: Vec<SavedBranch>,
     /// The shown run and the shown instant.
     pub(crate) shown: RunId,
     pub(crate) at: Instant,
@@ -174,14 +176,15 @@ pub(crate) enum Root {
 
 /// The data from which a branch is rebuilt.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct SavedBranch {
+pub struct SavedBranch {
     pub(crate) name: String,
     pub(crate) branched_from: RunId,
     pub(crate) at: Instant,
     pub(crate) seed: u64,
     pub(crate) acts: Vec<(Instant, UserAction)>,
     pub(crate) end: Instant,
-    pub(crate) notes: Vec<(Instant, String)>,
+    /// The notes that a person has put on its instants.
+    pub notes: Vec<(Instant, String)>,
 }
 
 /// A part of a file after its head.

@@ -12,7 +12,7 @@ use page_protocol::Progress;
 
 /// Interrupts a task and stores its progress.
 #[derive(Debug, Default)]
-pub(crate) struct Yielder {
+pub struct Yielder {
     done: Cell<f64>,
     /// The progress at the start of the current part of the work.
     before: Cell<f64>,
@@ -20,17 +20,17 @@ pub(crate) struct Yielder {
 
 impl Yielder {
     /// Returns the progress, from 0 to 1.
-    pub(crate) fn done(&self) -> f64 {
+    pub fn done(&self) -> f64 {
         self.done.get()
     }
 
     /// Starts the next part of the work: [`Yielder::pause`] adds its progress to `before`.
-    pub(crate) fn continue_from(&self, before: f64) {
+    pub fn continue_from(&self, before: f64) {
         self.before.set(before);
     }
 
     /// Stores the progress and interrupts the task until it is resumed.
-    pub(crate) async fn pause(&self, done: f64) {
+    pub async fn pause(&self, done: f64) {
         self.done.set(self.before.get() + done);
         let mut paused = false;
         std::future::poll_fn(|_| if std::mem::replace(&mut paused, true) { Poll::Ready(()) } else { Poll::Pending })
@@ -42,7 +42,7 @@ impl Yielder {
 const FIRST_STEPS: usize = 16;
 
 /// Long work that runs in steps. Call [`Task::start`] once, then [`Task::resume`] until it returns the result.
-pub(crate) struct Task<T> {
+pub struct Task<T> {
     /// Names the work in the progress bar, such as "the link".
     title: String,
     yielder: Rc<Yielder>,
@@ -51,14 +51,14 @@ pub(crate) struct Task<T> {
 
 impl<T> Task<T> {
     /// Creates a task. `work` gets the yielder that it has to pause with.
-    pub(crate) fn new<F: Future<Output = T> + 'static>(title: &str, work: impl FnOnce(Rc<Yielder>) -> F) -> Task<T> {
+    pub fn new<F: Future<Output = T> + 'static>(title: &str, work: impl FnOnce(Rc<Yielder>) -> F) -> Task<T> {
         let yielder = Rc::new(Yielder::default());
         let work = Box::pin(work(Rc::clone(&yielder)));
         Task { title: title.to_owned(), yielder, work }
     }
 
     /// Runs the first steps, or all steps if `whole`. Returns the result if the task is done.
-    pub(crate) fn start(&mut self, whole: bool) -> Option<T> {
+    pub fn start(&mut self, whole: bool) -> Option<T> {
         let mut steps = 0..FIRST_STEPS;
         loop {
             let result = self.resume();
@@ -69,7 +69,7 @@ impl<T> Task<T> {
     }
 
     /// Runs the task until its next pause. Returns the result if the task is done.
-    pub(crate) fn resume(&mut self) -> Option<T> {
+    pub fn resume(&mut self) -> Option<T> {
         run_step(self.work.as_mut())
     }
 
@@ -78,7 +78,7 @@ impl<T> Task<T> {
     }
 
     /// Returns the title and the progress for the page.
-    pub(crate) fn progress(&self) -> Progress {
+    pub fn progress(&self) -> Progress {
         Progress { title: self.title.clone(), percent: (self.yielder.done() * 100.0) as u32 }
     }
 }
@@ -92,7 +92,7 @@ fn run_step<T>(work: Pin<&mut dyn Future<Output = T>>) -> Option<T> {
 }
 
 /// Runs the work to its end without interruption.
-pub(crate) fn run_to_completion<T>(work: impl Future<Output = T>) -> T {
+pub fn run_to_completion<T>(work: impl Future<Output = T>) -> T {
     let mut work = std::pin::pin!(work);
     loop {
         if let Some(result) = run_step(work.as_mut()) {

@@ -1,14 +1,15 @@
 //! What the page asks the recorder about episodes, and the answers.
 
-use page_protocol::{RunId, Shown};
-use raft_core::{Duration, Edits, Instant, NodeId, Rules};
+use page_protocol::{Query, RunId, Shown, Waits};
+use raft_core::{Duration, Edits, Instant, Rules};
 use serde::{Deserialize, Serialize};
 
+use crate::ToldRun;
 use crate::cluster::Cluster;
 use crate::episodes::{Claim, Episode, Recall, Sentence};
 use crate::journal::just_before;
 use crate::viewpoint::Viewpoint;
-use crate::what_if::{Change, Ending, Kind};
+use crate::what_if::Ending;
 
 /// How long a passage lasts beyond its last episode. Its last messages arrive meanwhile.
 const TAIL: Duration = Duration::from_millis(30);
@@ -132,25 +133,14 @@ impl Passage {
     }
 }
 
-/// A request of the page. Each comment names the answer.
+/// Asks for the story of the shown run.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub enum EpisodeRequest {
-    /// The [`ToldRun`](crate::ToldRun) of the shown run.
-    Story,
-    /// A [`Link`] to a passage, or to one of its what-ifs. It is `None` if even a saved page could not open so much.
-    Link(Passage, Option<Change>),
-    /// A [`Still`] for each of these instants of a run.
-    Stills(RunId, Vec<Instant>),
-    /// The [`Offer`] of one kind.
-    Offer(Passage, Kind),
-    /// The [`Change`] with which this node wins the election, or the [`Hindrance`](crate::what_if::Hindrance).
-    LetWin(Passage, NodeId),
-    /// The [`Pair`] of a passage and its what-if.
-    Compare(Passage, Change),
-    /// Nothing. Adds the what-if to the runs, and shows its end.
-    Continue(Passage, Change),
-    /// The passage and the change, if the shown run comes from the link to a what-if.
-    Linked,
+pub struct ShownStory;
+
+impl Query for ShownStory {
+    type Answer = ToldRun;
+    const NAME: &str = "story";
+    const WAITS: Waits = Waits::ForCompleteInstant;
 }
 
 /// The link to a passage.
@@ -168,15 +158,6 @@ impl Link {
         const LETTERS_MAX: usize = 250_000;
         self.fragment.len() > LETTERS_MAX
     }
-}
-
-/// The result of the search for one kind of what-if.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct Offer {
-    /// The number of changes that were run.
-    pub tried: u32,
-    /// The first one that ends differently.
-    pub found: Option<(Change, Ending)>,
 }
 
 /// A passage beside its what-if.

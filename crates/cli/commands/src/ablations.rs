@@ -188,7 +188,7 @@ mod tests {
     #[test]
     fn the_table_in_the_docs_has_this_head_and_the_page_has_its_rows() {
         let rows = WRITTEN.strip_prefix(&format!("{HEAD}\n{}", table(&[]))).expect(HEAD);
-        let file = "../../browser/recorder/src/searches/verdict/known_runs.txt";
+        let file = "../../features/rules/src/work/known_runs.txt";
         let file = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join(file);
         if std::fs::read_to_string(&file).unwrap() != rows {
             std::fs::write(&file, rows).unwrap();

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
+use causes::{EXAMPLES, Topic};
 use page_protocol::Explanation;
 use raft_core::Instant;
-use recorder::why::{self, EXAMPLES, Topic};
 use trace::seconds;
 
 use crate::exit::Exit;
@@ -50,9 +50,9 @@ pub(crate) fn explain(args: &Explain) -> Result<Exit, String> {
     let bytes = files::read(&args.file, recorder::FILE_BYTES_MAX).map_err(|error| format!("{path}: {error}"))?;
     let recording = recorder::open_recording(bytes).map_err(|error| format!("{path}: {error}"))?;
     let at = args.at.map(|seconds| Instant((seconds * 1e6).round() as u64));
-    let explanation = why::explain(&recording, &question, at).map_err(|error| format!("{path}: {error}"))?;
+    let explanation = causes::explain(&recording, &question, at).map_err(|error| format!("{path}: {error}"))?;
     if args.json {
-        out::print_json(why::to_json(&explanation))?;
+        out::print_json(causes::to_json(&explanation))?;
     } else {
         out::print(&to_text(&explanation))?;
     }

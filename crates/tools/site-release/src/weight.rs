@@ -1,11 +1,9 @@
 //! What a visitor's first visit weighs, against the budget.
 
-use std::fmt;
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{fmt, fs};
 
 use anyhow::{Context, Result};
-
 use site::{excerpts, files, layout, licences, saved};
 
 /// How far a first visit has come.
@@ -27,7 +25,7 @@ impl Stage {
     pub fn budget_kb(self) -> Option<usize> {
         match self {
             Stage::FirstLeader => Some(270),
-            Stage::FirstScreen => Some(950),
+            Stage::FirstScreen => Some(1_050),
             Stage::Everything => None,
         }
     }

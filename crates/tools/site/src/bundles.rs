@@ -16,10 +16,19 @@ pub(crate) fn contain(path: &Path) -> bool {
     STYLE_FOLDERS.iter().any(|folder| is_style_in(folder, path)) || is_lesson(path)
 }
 
-/// Returns the style sheets in a folder of `www` as one.
+/// Returns the style sheets in a folder of `www` and in the features' folders of the same name as one, in the order of their names.
 pub(crate) fn style(www: &Path, folder: &str) -> Result<String> {
-    let sheets = list(www)?.into_iter().filter(|path| is_style_in(folder, path));
-    sheets.map(|path| read(&www.join(path))).collect()
+    let own = list(www)?.into_iter().filter(|path| is_style_in(folder, path));
+    let mut sheets: Vec<PathBuf> = own.map(|path| www.join(path)).collect();
+    let features = www.join("../crates/features");
+    if features.is_dir() {
+        let styles = list(&features)?
+            .into_iter()
+            .filter(|path| path.parent().is_some_and(|parent| parent.ends_with(Path::new("styles").join(folder))));
+        sheets.extend(styles.map(|path| features.join(path)));
+    }
+    sheets.sort_by(|one, other| one.file_name().cmp(&other.file_name()));
+    sheets.iter().map(|path| read(path)).collect()
 }
 
 /// Writes the files in `www/texts/LANGUAGE/lessons` to `texts/LANGUAGE/lessons.json`, as a list of names and texts.

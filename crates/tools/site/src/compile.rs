@@ -1,10 +1,9 @@
 //! Compiles the page, its recorder and its viewer to WebAssembly.
 
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::OnceLock;
-use std::thread;
+use std::{fs, thread};
 
 use anyhow::{Context, Result};
 
@@ -38,7 +37,9 @@ impl Profile {
 /// Workers ready compiled.
 const PAGE: &str = "page";
 /// The crate with the recorder, which the page fetches when the cluster runs.
-const RECORDER: &str = "recorder";
+const RECORDER: &str = "recorder-worker";
+/// The kernel's views. They have all libraries of the page.
+const VIEWS: &str = "views";
 /// The crate that shows the logs of other Rafts. The page fetches it when a person opens such logs.
 const VIEWER: &str = "viewer";
 
@@ -159,9 +160,14 @@ pub(crate) fn build_page_first(
     })?;
     bind(workspace, profile, binder, PAGE, &page, out)?;
     page_is_built()?;
-    // The page is named again, so the dependencies keep their features and are not compiled twice.
-    let [_, later @ ..] = compile_together(workspace, profile, &build, [PAGE, RECORDER, VIEWER])?;
+    // With the views, the libraries keep their features and are not compiled twice.
+    let [_, later @ ..] = compile_together(workspace, profile, &build, [VIEWS, RECORDER, VIEWER])?;
     (later.iter()).try_for_each(|(name, path)| bind(workspace, profile, binder, name, path, out))
+}
+
+/// Returns how the files of a package's module are called in the site.
+fn name_in_site(package: &str) -> &str {
+    package.trim_end_matches("-worker")
 }
 
 fn bind(
@@ -174,7 +180,7 @@ fn bind(
 ) -> Result<()> {
     let module = Module {
         path,
-        name,
+        name: name_in_site(name),
         keeps_names: profile == Profile::Serve,
         guard: &workspace.root.join("www").join(GLUE_GUARD),
     };
@@ -223,6 +229,9 @@ fn compile_together<const N: usize>(
 /// recorder replays all nodes, so there they are made fast.
 const SMALL_IN_PAGE: [&str; 3] = ["node", "ftqueue-raft", "ftqueue"];
 
+/// The crates that are made small in the recorder, too. Replays and searches spend their time in the nodes and the simulator.
+const SMALL_IN_RECORDER: [&str; 3] = ["causes", "recorder", RECORDER];
+
 /// Makes a module small and fast, and keeps one processor busy for a minute.
 const SMALLEST: [&str; 2] = ["profile.release.lto=\"fat\"", "profile.release.codegen-units=1"];
 
@@ -231,6 +240,7 @@ const KEEP_RELOCATIONS: &str = "target.wasm32-unknown-unknown.rustflags=[\"-Clin
 
 /// Compiles them side by side, each with its own settings, and splits the modules of the page and of the recorder.
 fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'static str, PathBuf); 3]> {
+    let features = workspace.features()?;
     let compile = |name: &'static str| -> Result<PathBuf> {
         let target = wasm_target_folder(workspace).join(name);
         let subcommand = if name == PAGE { "rustc" } else { "build" };
@@ -243,15 +253,11 @@ fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'s
             // Cargo optimizes across crates only if it builds no `rlib` beside the module. The recorder goes without
             // this: it would take minutes.
             cargo.args(["--crate-type", "cdylib", "--features", "page/split"]);
-            for small in SMALL_IN_PAGE {
-                cargo.arg("--config");
-                cargo.arg(format!("profile.release.package.{small}.opt-level=\"z\""));
-            }
+            cargo.args(smaller(SMALL_IN_PAGE.into_iter().chain(features.iter().map(String::as_str)), "z"));
         } else {
             // These two share most of their dependencies.
-            cargo.args(["--package", VIEWER, "--features", "recorder/split"]);
-            // Replays and searches spend their time in the nodes and the simulator, which stay fast.
-            cargo.args(["--config", "profile.release.package.recorder.opt-level=\"s\""]);
+            cargo.args(["--package", VIEWER, "--features", "recorder-worker/split"]);
+            cargo.args(smaller(SMALL_IN_RECORDER.into_iter().chain(features.iter().map(String::as_str)), "s"));
         }
         run(&mut cargo, &format!("compiling {name} to WebAssembly"))?;
         Ok(compiled(&target, Profile::Release, name))
@@ -264,12 +270,17 @@ fn compile_apart(workspace: &Workspace, build: &str, out: &Path) -> Result<[(&'s
     let split = |name: &str, module: &Path| -> Result<PathBuf> {
         let first = module.with_extension("first.wasm");
         let mut split = release_tool(workspace)?;
-        split.arg("split").args([module, &first, out]).arg(name);
+        split.arg("split").args([module, &first, out]).arg(name_in_site(name));
         run(&mut split, &format!("splitting the module {name}"))?;
         Ok(first)
     };
     let viewer = recorder.with_file_name(VIEWER).with_extension("wasm");
     Ok([(PAGE, split(PAGE, &page)?), (RECORDER, split(RECORDER, &recorder)?), (VIEWER, viewer)])
+}
+
+/// Returns cargo's arguments that optimize these packages for size, at the level `s` or `z`.
+fn smaller<'a>(packages: impl Iterator<Item = &'a str>, level: &str) -> Vec<String> {
+    packages.map(|package| format!("--config=profile.release.package.{package}.opt-level=\"{level}\"")).collect()
 }
 
 /// Returns the program of the package `site-release`.
@@ -292,7 +303,7 @@ pub fn shared_target(workspace: &Workspace) -> PathBuf {
 
 fn compiled(target: &Path, profile: Profile, name: &str) -> PathBuf {
     let folder = target.join(WASM_TARGET).join(profile.name());
-    folder.join(name).with_extension("wasm")
+    folder.join(name.replace('-', "_")).with_extension("wasm")
 }
 
 fn cargo_for_wasm(workspace: &Workspace, subcommand: &str, profile: Profile, build: &str, target: &Path) -> Command {

@@ -53,8 +53,8 @@ pub struct Program<'a> {
 
 /// The WebAssembly modules of the page.
 pub const PAGE: Program<'static> = Program {
-    packages: &["page", "recorder", "viewer"],
-    features: &["page/split", "recorder/split"],
+    packages: &["page", "recorder-worker", "viewer"],
+    features: &["page/split", "recorder-worker/split"],
     target: WASM_TARGET,
     other_code: &[["dlmalloc, the allocator of Rust in WebAssembly", "MIT OR Apache-2.0", "Alex Crichton"]],
 };

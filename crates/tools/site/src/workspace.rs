@@ -26,9 +26,11 @@ pub enum Programs {
     AsForTests,
 }
 
-/// Folders under `crates` that neither the page nor a node is compiled from.
-const NOT_IN_NODES: [&str; 8] = [
+/// Folders under `crates` that neither the recorder nor a node is compiled from. Nor are they from one of [`ONLY_DRAWN`].
+const NOT_IN_NODES: [&str; 10] = [
+    "browser/model",
     "browser/page",
+    "browser/shell",
     "browser/story",
     "cli",
     "own-raft/readers",
@@ -37,6 +39,9 @@ const NOT_IN_NODES: [&str; 8] = [
     "servers",
     "tools",
 ];
+
+/// The names of the folders that only draw, in the kernel and in each feature.
+const ONLY_DRAWN: [&str; 2] = ["styles", "views"];
 
 impl Workspace {
     /// Asks cargo for the workspace that this program belongs to.
@@ -103,6 +108,15 @@ impl Workspace {
         Ok(self.target.join("debug").join(name).with_extension(std::env::consts::EXE_EXTENSION))
     }
 
+    /// Returns the names of the folders in `crates/features`. Each has a package of the same name.
+    ///
+    /// # Errors
+    /// The folder cannot be read.
+    pub fn features(&self) -> Result<Vec<String>> {
+        let folders = std::fs::read_dir(self.root.join("crates/features")).context("the features cannot be listed")?;
+        folders.map(|folder| Ok(folder?.file_name().display().to_string())).collect()
+    }
+
     /// Returns the files and folders that the site is built from. No build writes into them.
     pub fn site_sources(&self) -> [PathBuf; 6] {
         let names = ["crates", "www", ".cargo", "Cargo.toml", "Cargo.lock", "rust-toolchain.toml"];
@@ -120,7 +134,8 @@ impl Workspace {
             hash_file(&mut hasher, &self.root, &self.root.join(name))?;
         }
         let others = NOT_IN_NODES.map(|name| self.root.join("crates").join(name));
-        for entry in walkdir::WalkDir::new(self.root.join("crates")).sort_by_file_name() {
+        let entries = walkdir::WalkDir::new(self.root.join("crates")).sort_by_file_name().into_iter();
+        for entry in entries.filter_entry(|entry| !ONLY_DRAWN.iter().any(|name| entry.file_name() == *name)) {
             let entry = entry.context("the sources cannot be read")?;
             if entry.file_type().is_file() && !others.iter().any(|other| entry.path().starts_with(other)) {
                 hash_file(&mut hasher, &self.root, entry.path())?;

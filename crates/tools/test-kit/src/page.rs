@@ -12,6 +12,7 @@ use serde_json::Value;
 use sim::{Scenario, World};
 use trace::UserAction;
 use trace::tape::NodeSegment;
+use translation::Catalogue;
 
 use crate::runs::{members, tape_with, without_faults};
 
@@ -86,6 +87,12 @@ macro_rules! part {
     }};
 }
 
+/// Returns the German texts of the page.
+pub fn catalogue() -> Catalogue {
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../www/texts/de/page.txt");
+    Catalogue::parse(&std::fs::read_to_string(path).unwrap()).unwrap()
+}
+
 /// A page with its recorder, whose methods can be called directly, too.
 pub struct Page(pub Recorder);
 
@@ -108,7 +115,7 @@ impl Page {
     pub fn new(nodes: u8, seconds: u32) -> Page {
         let setting =
             ClockSetting { virtual_now: Instant(u64::from(seconds) * 1_000_000), ..ClockSetting::starting_at(0.0) };
-        Page(Recorder::new(members(nodes), Clock::new(setting)))
+        Page(Recorder::new(members(nodes), Clock::new(setting)).with_features(recorder_worker::features()))
     }
 
     /// Returns a page on which three nodes have run for so many seconds.
@@ -195,6 +202,15 @@ impl Page {
     }
 }
 
+/// Starts so many branches of the live run. Returns the last one.
+pub fn fill(page: &mut Page, branches: u64) -> RunId {
+    let branches = (0..branches).map(|position| {
+        page.look_in(0, 1_000_000 + position);
+        page.act(UserAction::FireTimer(NodeId(1))).run
+    });
+    branches.last().unwrap()
+}
+
 /// Returns the shown instant, if the messages contain one and it is not the present.
 pub fn shown(said: &[FromRecorder]) -> Option<Shown> {
     said.iter().rev().find_map(|message| match message {
@@ -209,7 +225,7 @@ pub fn status(shown: &Shown, id: usize) -> &Status {
 
 pub fn notices(said: &[FromRecorder]) -> Vec<&str> {
     let notices = said.iter().filter_map(|message| match message {
-        FromRecorder::Notice(text) => Some(text.as_str()),
+        FromRecorder::Notice(text) | FromRecorder::LinkRefused(text) => Some(text.as_str()),
         _ => None,
     });
     notices.collect()

@@ -42,6 +42,9 @@ const PATHS: &[(&str, &[Group])] = &[
     ),
     ("crates/cli/tests", &[Sweeps, Clusters, Tools, Long, Endurance, Containers]),
     ("crates/core", NODE),
+    ("crates/features", PAGE),
+    // Long tests check the verdicts.
+    ("crates/features/rules", &[Sweeps, Long, Install, Browser, Firefox, WebKit, Crashes]),
     ("crates/own-raft", &[Sweeps, Clusters, Tools, Long, Browser]),
     ("crates/own-raft/viewer", PAGE),
     ("crates/raft-core", NODE),

@@ -1,8 +1,7 @@
 //! The group `lint`.
 
-use std::env;
-use std::fs;
 use std::process::Command;
+use std::{env, fs};
 
 use anyhow::{Error, Result, ensure};
 use site::compile::{Profile, shared_target};
@@ -11,15 +10,15 @@ use site::workspace::{Workspace, run};
 
 use crate::tools;
 
-/// The folder whose files have the macro `view!`.
-const VIEWS: &str = "crates/browser/page/src";
+/// The folders whose files have the macro `view!`.
+const VIEWS: [&str; 2] = ["crates/browser/views", "crates/features"];
 
 /// Checks that the sources are formatted.
 pub(crate) fn formatting(workspace: &Workspace) -> Result<()> {
     run(&mut workspace.cargo(&["fmt", "--all", "--check"]), "`cargo fmt --check` (run `cargo fmt --all`)")?;
     let leptosfmt = tools::ensure_leptosfmt(workspace)?;
-    let name = format!("`leptosfmt --check` (run `{} {VIEWS}`)", leptosfmt.display());
-    run(Command::new(&leptosfmt).args(["--check", "--quiet", VIEWS]).current_dir(&workspace.root), &name)
+    let name = format!("`leptosfmt --check` (run `{} {}`)", leptosfmt.display(), VIEWS.join(" "));
+    run(Command::new(&leptosfmt).args(["--check", "--quiet"]).args(VIEWS).current_dir(&workspace.root), &name)
 }
 
 /// Runs clippy on all native code, with its tests and examples.
@@ -35,12 +34,12 @@ pub(crate) fn native(workspace: &Workspace) -> Result<()> {
 pub(crate) fn wasm(workspace: &Workspace) -> Result<()> {
     ensure_target(workspace, WASM_TARGET)?;
     // Only the site for visitors splits its modules.
-    ["", "page/split,recorder/split"].into_iter().try_for_each(|features| wasm_with(workspace, features))
+    ["", "page/split,recorder-worker/split"].into_iter().try_for_each(|features| wasm_with(workspace, features))
 }
 
 fn wasm_with(workspace: &Workspace, features: &str) -> Result<()> {
     let mut clippy = workspace.cargo(&["clippy", "--target", WASM_TARGET, "--lib", "--test", "browser"]);
-    for package in ["page", "recorder", "viewer", "worker"] {
+    for package in ["page", "recorder-worker", "viewer", "worker"] {
         clippy.args(["--package", package]);
     }
     clippy.args(["--features", features]);

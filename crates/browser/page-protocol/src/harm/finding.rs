@@ -88,10 +88,6 @@ impl fmt::Display for Finding {
             Finding::WrongStep { check, detail } => (check, detail),
         };
         f.write_str(&match check {
-            // The checker says "changed" also of a vote that the node has only forgotten.
-            Check::Guarantee(node, Guarantee::OneVoteATerm) if detail.contains("changed its vote") => {
-                violation_text(Guarantee::OneVoteATerm, *node, None)
-            }
             _ if detail.split(' ').count() <= DETAIL_WORDS_MAX => format!("Wrong step: {detail}."),
             Check::Rule(node, rule) => {
                 format!("Wrong step: {node} breaks the rule “{}”.", trace::rules::title(*rule))

@@ -3,8 +3,8 @@
 use ftqueue::{Answer, Operation, QueueId, Write};
 use node::client::Failure;
 use raft_core::{Duration, NodeId};
-use story::cards::WhyCard;
 use story::{Claim, Detour, Objection, Sentence};
+use why::messages::WhyCard;
 
 /// How far the clock of the page can be from those of the nodes.
 const SKEW_MAX: Duration = Duration::from_millis(250);

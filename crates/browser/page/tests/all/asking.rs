@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use model::state::questions::{self, completed, in_story_order, without_instant};
+use model::state::ring::captions::{CaptionClaim, caption_claim};
+use model::state::stage::log_table::{Detail, log_table};
+use model::state::stage::queue_items::{self, Shown};
 use node::codec;
 use node::protocol::{LogPatch, Recovery, Report, Storage};
-use page::state::ring::captions::{CaptionClaim, caption_claim};
-use page::state::stage::log_table::{Detail, log_table};
-use page::state::stage::queue_items::{self, Shown};
-use page::state::why::{self, completed, in_story_order, without_instant};
 use page_protocol::{Explanation, Request, ToRecorder};
 use raft_core::{Features, Instant, LogIndex, NodeId, Role};
 use sim::Scenario;
@@ -81,7 +81,7 @@ impl Asker {
         if with_values {
             for node in cluster.nodes().filter(|node| node.status.is_some()) {
                 let title = format!("Why is {} in {}?", node.id, node.term());
-                clicks.push(click("term", why::of_node("term", Some(node.id)), title, ""));
+                clicks.push(click("term", questions::of_node("term", Some(node.id)), title, ""));
             }
             clicks.extend(on_entries(cluster));
             clicks.extend(on_items(cluster));
@@ -150,7 +150,7 @@ fn on_headline(cluster: &Cluster) -> Click {
         Headline::OutOfReach(..) => headline.detail(),
         _ => String::new(),
     };
-    click(kind, why::of_headline(&headline), title, &answer)
+    click(kind, questions::of_headline(&headline), title, &answer)
 }
 
 fn on_node(cluster: &Cluster, node: &Node) -> Click {
@@ -168,7 +168,7 @@ fn on_node(cluster: &Cluster, node: &Node) -> Click {
         _ if node.role() == Some(Role::PreCandidate) => ("pre-vote", format!("Why does {id} ask for pre-votes?"), ""),
         _ => ("follower", format!("Why is {id} a follower?"), ""),
     };
-    click(kind, why::of_state(id), title, answer)
+    click(kind, questions::of_state(id), title, answer)
 }
 
 fn on_entries(cluster: &Cluster) -> Vec<Click> {
@@ -185,7 +185,7 @@ fn on_entries(cluster: &Cluster) -> Vec<Click> {
                 true => ("filled", format!("Why does {id} know that entry {index} is committed?")),
             };
             let kind = format!("{kind} entry{}", if node.is_up() { "" } else { " of a crashed node" });
-            clicks.push(click(&kind, why::of_entry(node, index), title, ""));
+            clicks.push(click(&kind, questions::of_entry(node, index), title, ""));
         }
     }
     clicks
@@ -201,7 +201,7 @@ fn on_items(cluster: &Cluster) -> Vec<Click> {
     };
     let mut clicks = Vec::new();
     for item in drawn(queue) {
-        let question = why::of_item(item, queue.qid, None);
+        let question = questions::of_item(item, queue.qid, None);
         clicks.push(if story::diagnosis::queue_source(cluster).unwrap().is_up() {
             click("item", question, format!("Why is item {item} on "), "")
         } else {
@@ -209,7 +209,7 @@ fn on_items(cluster: &Cluster) -> Vec<Click> {
         });
     }
     for node in cluster.nodes().filter(|node| !node.is_removed()) {
-        let (id, about) = (node.id, |item| why::of_item(item, queue.qid, Some(node.id)));
+        let (id, about) = (node.id, |item| questions::of_item(item, queue.qid, Some(node.id)));
         let own = node.queues.queues.iter().find(|own| own.qid == queue.qid && node.is_up());
         for item in own.into_iter().flat_map(drawn) {
             clicks.push(click("copy", about(item), format!("Why is item {item} on {id}?"), ""));

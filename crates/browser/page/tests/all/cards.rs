@@ -4,23 +4,23 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+use model::state::inside::sentence_message::message_of;
+use model::state::questions;
+use model::state::ring::count::{Counted, count};
+use model::state::stage::queue_items::are_only_on_disks;
 use node::codec;
 use node::protocol::{MessageSummary, NodeEvent};
-use page::state::inside::code::with_values;
-use page::state::inside::node::{details, in_memory, on_disk, question_of_detail};
-use page::state::inside::sentence_message::message_of;
-use page::state::ring::count::{Counted, count};
-use page::state::rules::excerpt::Excerpt;
-use page::state::stage::queue_items::are_only_on_disks;
-use page::state::why;
 use page_protocol::{LearnRequest, NO_ANSWER, Request, ToRecorder};
 use raft_core::{Instant, NodeId};
-use story::cards::{CardRequest, MessageCard, RuleUse, WhyCard};
 use story::flights::Flight;
 use story::{Claim, Sentence, ToldRun};
 use test_kit::page::live_run;
 use test_kit::runs::submit;
 use trace::{RunEventKind, UserAction};
+use why::messages::{AskWhy, LookInside, MessageCard, RuleUse, WhyCard};
+use why::state::code::with_values;
+use why::state::excerpt::Excerpt;
+use why::state::node::{details, in_memory, on_disk, question_of_detail};
 
 use crate::answers::check_answer;
 use crate::asking::with_faults;
@@ -66,7 +66,7 @@ pub(crate) fn sentences(told: &ToldRun) -> impl Iterator<Item = &Sentence> {
 
 fn card(tab: &mut Tab, question: Option<String>, sentence: Option<&Sentence>) -> WhyCard {
     let sentence = sentence.cloned();
-    codec::decode(&tab.card(&CardRequest::Why { question, sentence }).unwrap()).unwrap()
+    codec::decode(&tab.card(&AskWhy { question, sentence }).unwrap()).unwrap()
 }
 
 pub(crate) fn rules(tab: &mut Tab, question: Option<String>, sentence: Option<&Sentence>) -> Vec<RuleUse> {
@@ -75,18 +75,18 @@ pub(crate) fn rules(tab: &mut Tab, question: Option<String>, sentence: Option<&S
 
 pub(crate) fn message_card(tab: &mut Tab, flight: &Flight, at: Instant) -> MessageCard {
     look_at(tab, at);
-    codec::decode(&tab.card(&CardRequest::Message(flight.into())).unwrap()).unwrap()
+    codec::decode(&tab.card(&LookInside(flight.into())).unwrap()).unwrap()
 }
 
 /// Returns the rules without the instants of their questions.
 fn undated(rules: &[RuleUse]) -> Vec<RuleUse> {
     let mut rules = rules.to_vec();
     for check in rules.iter_mut().flat_map(|rule| &mut rule.checks) {
-        check.question = why::without_instant(&check.question).to_owned();
+        check.question = questions::without_instant(&check.question).to_owned();
     }
     let code = rules.iter_mut().flat_map(|rule| &mut rule.code);
     for value in code.flat_map(|code| &mut code.values) {
-        value.question = why::without_instant(&value.question).to_owned();
+        value.question = questions::without_instant(&value.question).to_owned();
     }
     rules
 }
@@ -172,7 +172,7 @@ impl Review {
         let rules = card.rules;
         rules.iter().for_each(|rule| self.rule(rule));
         for check in rules.iter().flat_map(|rule| &rule.checks).filter(|it| !it.question.is_empty()) {
-            let answer = tab.card(&CardRequest::Why { question: Some(check.question.clone()), sentence: None });
+            let answer = tab.card(&AskWhy { question: Some(check.question.clone()), sentence: None });
             let title = answer.map(|bytes| codec::decode::<WhyCard>(&bytes).unwrap().explanation.unwrap().title);
             // The step may have raised the term, but the answer is about the shown one.
             let term = check.values.split_once("currentTerm ").filter(|_| check.question.contains(", term of"));
@@ -181,7 +181,7 @@ impl Review {
         }
         let values = rules.iter().flat_map(|rule| &rule.code).flat_map(|code| &code.values);
         for value in values.filter(|it| !it.question.is_empty()) {
-            let answer = tab.card(&CardRequest::Why { question: Some(value.question.clone()), sentence: None });
+            let answer = tab.card(&AskWhy { question: Some(value.question.clone()), sentence: None });
             self.require(answer.is_ok(), || format!("{value:?} gets {answer:?}"));
         }
         let expected = match &sentence.claim {
@@ -318,7 +318,7 @@ fn figure_8_is_counted_to_a_majority_and_held_by_the_term() {
         };
         let Counted::Confirmations(index) = drawn.what else { panic!("{drawn:?}") };
         assert_eq!(index.0, 2);
-        let question = why::of_entry(leader, index);
+        let question = questions::of_entry(leader, index);
         let rule = rules(tab, Some(question), None).remove(0);
         assert_eq!(
             (rule.source.place(), &*rule.code[0].name, drawn.is_decided),

@@ -6,7 +6,7 @@ use raft_core::{
     Event, Feature, FollowReason, IgnoreReason, LeadershipEvent, LogIndex, MembershipEvent, NodeId, Origin, Rule,
     Rules, Source, Term,
 };
-use story::cards::{MessageCard, RuleUse};
+use why::messages::{MessageCard, RuleUse};
 
 use crate::asking::with_faults;
 use crate::cards::{message_card, rules, sentences, told_run};

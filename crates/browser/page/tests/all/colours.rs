@@ -98,9 +98,11 @@ fn a_term_is_readable_on_each_background() {
 #[test]
 fn no_style_sheet_has_a_font_size_in_pixels_of_its_own() {
     let www = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../www");
-    let files = ["", "later", "questions"].map(|folder| std::fs::read_dir(www.join(folder)).unwrap());
-    let sheets = (files.into_iter().flatten().map(|file| file.unwrap().path()))
-        .filter(|path| path.extension() == Some("css".as_ref()));
+    let files = [www.join("../crates/features"), www].into_iter().flat_map(|folder| {
+        let names = site::files::list(&folder).unwrap();
+        names.into_iter().map(move |name| folder.join(name))
+    });
+    let sheets = files.filter(|path| path.extension() == Some("css".as_ref()));
     let mut sizes = 0;
     for path in sheets {
         for after in std::fs::read_to_string(&path).unwrap().split("font-size: ").skip(1) {

@@ -3,14 +3,15 @@
 use std::assert_matches;
 
 use ftqueue::Operation;
+use learn::state::moves::moves;
 use node::codec::decode;
-use page::state::learn::moves::moves;
 use page_protocol::{DARES, DarePosition, DareView, Harm, LearnRequest, LessonFile, ToRecorder};
 use raft_core::{NodeId, Rule};
-use story::requests::{EpisodeRequest as Ask, Pair, Passage};
+use story::requests::{Pair, Passage};
 use story::what_if::Change;
 use story::{Claim, ToldRun};
 use trace::{SimulatedFault, UserAction};
+use what_if::messages::{Compare, LinkedWhatIf};
 
 use crate::sharing::{link, reader, story};
 use crate::tab::Tab;
@@ -91,7 +92,7 @@ fn each_solution_does_harm_and_the_same_moves_with_the_rule_stop_at_its_no_also_
 
         let passage = Passage::after(told.run, &told.episodes, won.began, won.stands_at).unwrap();
         let change = Change::With(rule);
-        let pair: Pair = decode(&tab.ask(&Ask::Compare(passage.clone(), change))).unwrap();
+        let pair: Pair = decode(&tab.ask(&Compare(passage.clone(), change))).unwrap();
         let ([without, with], stop) = (steps(&pair, change), pair.stop.unwrap());
         let context = format!("{name}, seed {seed}: {without:#?} {with:#?}");
         assert_eq!((pair.ending.real.harm, pair.ending.other.harm), (won.harm, None), "{context}");
@@ -106,9 +107,9 @@ fn each_solution_does_harm_and_the_same_moves_with_the_rule_stop_at_its_no_also_
         assert!(without[stop].contains(decided), "{context}");
 
         let mut other = reader(&link(&mut tab, &passage, Some(change)));
-        let linked: Option<(Passage, Change)> = decode(&other.ask(&Ask::Linked)).unwrap();
+        let linked: Option<(Passage, Change)> = decode(&other.ask(&LinkedWhatIf)).unwrap();
         let (passage, change) = linked.unwrap();
-        let again: Pair = decode(&other.ask(&Ask::Compare(passage, change))).unwrap();
+        let again: Pair = decode(&other.ask(&Compare(passage, change))).unwrap();
         assert_eq!((again.stop, &again.ending), (pair.stop, &pair.ending), "{context}");
         assert_eq!(steps(&again, change)[1], with, "{name}, seed {seed}");
         assert!(steps(&again, change)[0].starts_with(&without[..=stop]), "{context} {:#?}", steps(&again, change)[0]);

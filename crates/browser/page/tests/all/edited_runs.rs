@@ -8,20 +8,21 @@ mod random;
 use std::assert_matches;
 use std::sync::LazyLock;
 
+use model::state::rules::verdict::VerdictClaim;
 use node::codec::decode;
-use page::state::rules::verdict::VerdictClaim;
 use page_protocol::{ConfirmableAction, ExportKind, Request, ToRecorder};
 use raft_core::{Edits, Features, Instant, Line, NodeId, Rule};
 use sim::{FaultKinds, Scenario, ScenarioOptions};
-use story::cards::RuleUse;
 use story::edited::OfChange;
 use story::journal::just_before;
-use story::requests::{EpisodeRequest as Ask, Pair, Passage};
+use story::requests::{Pair, Passage};
 use story::what_if::{Change, Ending};
 use story::{Claim, ToldRun};
 use trace::edits::parse;
 use trace::{Guarantee, SimulatedFault, UserAction};
 use translation::{Catalogue, Translator};
+use what_if::messages::{Compare, ContinueWhatIf, LinkedWhatIf};
+use why::messages::RuleUse;
 
 use crate::cards::{rules, sentences, told_run};
 use crate::claims::{Findings, Replay};
@@ -158,7 +159,7 @@ fn check_first_difference(tab: &Tab, scenario: &Scenario, told: &ToldRun) {
 fn compare(tab: &mut Tab) -> (Passage, Pair) {
     let told = story(tab);
     let passage = Passage::whole(told.run, &told.episodes, told.until).unwrap();
-    let pair = decode(&tab.ask(&Ask::Compare(passage.clone(), Change::AllRules))).unwrap();
+    let pair = decode(&tab.ask(&Compare(passage.clone(), Change::AllRules))).unwrap();
     (passage, pair)
 }
 
@@ -194,7 +195,7 @@ fn equal_timeouts_are_said_to_split_the_votes() {
 /// Returns the run of a switch's harm, or of its first stall.
 fn found_without(rule: Rule) -> Scenario {
     let mut stall = None;
-    let verdict = recorder::verdict_without(rule, |effort| {
+    let verdict = rules::work::verdict_without(rule, |effort| {
         stall = effort.stall.map(|stall| stall.finding.scenario.clone());
         stall.is_none()
     });
@@ -308,7 +309,7 @@ fn branches_keep_the_edits_and_are_told_truly() {
         assert_eq!((other.violation, other.harm), (None, None), "seed {seed}");
         if !other.is_judged {
             // Like any branch, it can begin after the entries of a snapshot are gone. The page then says so.
-            tab.ask(&Ask::Continue(passage, Change::AllRules));
+            tab.ask(&ContinueWhatIf(passage, Change::AllRules));
             let why = tab.panel.verdict.unjudged.clone().unwrap_or_default();
             assert!(why.starts_with("a member started with a snapshot"), "seed {seed}: {why}");
         }
@@ -380,10 +381,10 @@ fn the_same_moves_with_the_rule_end_well_also_for_the_reader_of_a_link() {
         for change in [None, Some(Change::AllRules)] {
             let mut reader = reader(&link(&mut tab, &passage, change));
             assert_follows(&mut reader, &scenario.settings.edits, told.until);
-            let linked: Option<(Passage, Change)> = decode(&reader.ask(&Ask::Linked)).unwrap();
+            let linked: Option<(Passage, Change)> = decode(&reader.ask(&LinkedWhatIf)).unwrap();
             assert_eq!(linked.as_ref().map(|(_, change)| *change), change);
             if let Some((passage, change)) = linked {
-                let theirs: Pair = decode(&reader.ask(&Ask::Compare(passage, change))).unwrap();
+                let theirs: Pair = decode(&reader.ask(&Compare(passage, change))).unwrap();
                 assert_eq!(theirs.ending, pair.ending);
             }
         }

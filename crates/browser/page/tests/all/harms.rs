@@ -5,10 +5,10 @@
 mod runs;
 
 use ftqueue::{Answer, Command, Operation, QueueError, QueueId, Write};
+use model::Model;
+use model::state::rules::verdict::VerdictClaim;
 use node::Node;
 use node::protocol::NodeEvent;
-use page::model::Model;
-use page::state::rules::verdict::VerdictClaim;
 use page_protocol::{Check, DarePosition as Position, DareView, Finding, Harm, Verdict};
 use raft_core::{Event, Instant, LogIndex, NodeId, Payload, Role, Rule, Rules, Term};
 use recorder::Recording;
@@ -29,7 +29,7 @@ pub(crate) struct Screen {
 impl Screen {
     /// Returns what a model shows. The recorder must have answered it, so that both have the same run.
     pub(crate) fn of(model: &Model) -> Screen {
-        let queues = page::state::stage::queue_items::queues(model.shown());
+        let queues = model::state::stage::queue_items::queues(model.shown());
         Screen {
             at: model.shown_at(),
             dare: model.dare_at_stop(),

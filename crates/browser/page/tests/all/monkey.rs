@@ -26,7 +26,7 @@ mod worker;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use ::page::model::Browser;
+use model::Browser;
 
 use self::moves::{MOVES, Move, PLAYER_MOVES};
 use self::page::{Delays, Page};

@@ -3,7 +3,9 @@
 use node::codec::decode;
 use page_protocol::{ExportKind, LogsRun, Question, ToRecorder};
 use raft_core::{Instant, NodeId};
-use story::requests::{EpisodeRequest, Passage, Still};
+use set_up::messages::RunLogs;
+use share::messages::Stills;
+use story::requests::{Passage, Still};
 use test_kit::page::Page;
 use trace::UserAction;
 
@@ -30,7 +32,7 @@ fn files_links_and_pictures_keep_the_given_names() {
         [LogsRun::History, LogsRun::Start(None)].into_iter().flat_map(|it| [(it, false), (it, true)])
     {
         let mut tab = tab();
-        let question = Question::RunLogs("Ana: 1 2\nBö: 1 2\nc: 1".to_owned(), wanted);
+        let question = Question::from(&RunLogs("Ana: 1 2\nBö: 1 2\nc: 1".to_owned(), wanted));
         tab.send(ToRecorder::Ask { number: 1, question });
         if has_branch {
             let until = story(&mut tab).until;
@@ -44,7 +46,7 @@ fn files_links_and_pictures_keep_the_given_names() {
         let last = told.episodes.len() - 1;
         let passage = Passage::of(told.run, &told.episodes, (last, last), told.until).unwrap();
         assert_eq!(names(&reader(&link(&mut tab, &passage, None))), NAMES);
-        let stills: Vec<Still> = decode(&tab.ask(&EpisodeRequest::Stills(told.run, vec![Instant(0)]))).unwrap();
+        let stills: Vec<Still> = decode(&tab.ask(&Stills(told.run, vec![Instant(0)]))).unwrap();
         assert_eq!(stills[0].node_names, NAMES);
         assert_eq!(names(&opened_run_link(tab)), NAMES);
     }

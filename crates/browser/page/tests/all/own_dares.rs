@@ -5,11 +5,12 @@ use page_protocol::{
     ChangeOfRaft, ConfirmableAction, DarePosition, LearnRequest, NO_ANSWER, OwnDare, Request, TeachRequest, ToRecorder,
 };
 use raft_core::{Instant, NodeId, Rule};
-use story::requests::{EpisodeRequest as Ask, Pair, Passage};
+use story::requests::{Pair, Passage};
 use story::what_if::{Change, Ending};
 use trace::UserAction;
 use trace::edits::parse;
 use translation::Catalogue;
+use what_if::messages::{Compare, LinkedWhatIf};
 
 use crate::dares::{dare, play, steps};
 use crate::sharing::{link, reader};
@@ -77,7 +78,7 @@ fn the_same_moves_with_raft_neither_harm_nor_stall_also_in_a_link() {
         let (won, told) = (dare(&own), checked_story(&mut own));
         assert!(won.shows_win(), "{moves}: {}", text(&told));
         let passage = Passage::after(told.run, &told.episodes, won.began, won.stands_at).unwrap();
-        let pair: Pair = decode(&own.ask(&Ask::Compare(passage.clone(), Change::AllRules))).unwrap();
+        let pair: Pair = decode(&own.ask(&Compare(passage.clone(), Change::AllRules))).unwrap();
         let (Ending { real, other }, context) =
             (&pair.ending, format!("{moves}: {:#?}", steps(&pair, Change::AllRules)));
         assert_eq!((real.harm, real.waiting.is_some()), (won.harm, is_stuck), "{context}");
@@ -85,9 +86,9 @@ fn the_same_moves_with_raft_neither_harm_nor_stall_also_in_a_link() {
         assert!(!is_stuck || other.waiting.is_none(), "{context}");
 
         let mut reading = reader(&link(&mut own, &passage, Some(Change::AllRules)));
-        let linked: Option<(Passage, Change)> = decode(&reading.ask(&Ask::Linked)).unwrap();
+        let linked: Option<(Passage, Change)> = decode(&reading.ask(&LinkedWhatIf)).unwrap();
         let (passage, change) = linked.unwrap();
-        let again: Pair = decode(&reading.ask(&Ask::Compare(passage, change))).unwrap();
+        let again: Pair = decode(&reading.ask(&Compare(passage, change))).unwrap();
         assert_eq!(again.ending, pair.ending, "{context}");
     }
 }

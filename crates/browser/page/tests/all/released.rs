@@ -2,13 +2,14 @@
 
 use std::assert_matches;
 
+use learn::state::progress;
 use node::codec::decode;
-use page::state::learn::progress;
 use page_protocol::Harm;
 use raft_core::{Instant, Rule};
 use serde_json::Value;
-use story::requests::{EpisodeRequest as Ask, Link, Pair, Passage};
+use story::requests::{Link, Pair, Passage};
 use story::what_if::Change;
+use what_if::messages::{Compare, LinkedWhatIf};
 
 use crate::dares::steps;
 use crate::sharing::{reader, story};
@@ -39,9 +40,9 @@ fn open_link(release: &str, name: &str) -> Tab {
 /// Returns the two runs of the link in a file, and how they differ.
 fn comparison(release: &str, name: &str) -> (Pair, Change) {
     let mut tab = open_link(release, name);
-    let linked: Option<(Passage, Change)> = decode(&tab.ask(&Ask::Linked)).unwrap();
+    let linked: Option<(Passage, Change)> = decode(&tab.ask(&LinkedWhatIf)).unwrap();
     let (passage, change) = linked.expect("the link has a what-if");
-    (decode(&tab.ask(&Ask::Compare(passage, change))).unwrap(), change)
+    (decode(&tab.ask(&Compare(passage, change))).unwrap(), change)
 }
 
 #[test]

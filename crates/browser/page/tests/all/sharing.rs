@@ -2,20 +2,22 @@
 
 use std::collections::BTreeSet;
 
+use model::state::stage::log_table::Detail;
 use node::codec::decode;
-use page::state::figure::strip::{strip, turning_points};
-use page::state::figure::{Colour, Figure, Shape};
-use page::state::stage::log_table::Detail;
 use page_protocol::{LIVE, LearnRequest, Request, ToRecorder};
 use raft_core::{Instant, NodeId, Role, Term};
+use share::figure::strip::{strip, turning_points};
+use share::figure::{Colour, Figure, Shape};
+use share::messages::{LinkToPassage, Stills};
 use sim::Scenario;
 use story::journal::{ActionId, Author, JournalAction, Record, ToldAct};
-use story::requests::{EpisodeRequest as Ask, Link, Offer, Pair, Passage, Still};
+use story::requests::{Link, Pair, Passage, ShownStory, Still};
 use story::what_if::{Change, Ending, Hindrance, Kind};
 use story::{Episode, ToldRun};
 use test_kit::page::seeded_run;
 use test_kit::runs::with_every_fault;
 use trace::{SimulatedFault, UserAction};
+use what_if::messages::{Compare, ContinueWhatIf, FindOffer, LetWin, LinkToWhatIf, LinkedWhatIf, Offer};
 
 use crate::tab::Tab;
 use crate::told_lessons;
@@ -46,11 +48,15 @@ pub(crate) fn link(tab: &mut Tab, passage: &Passage, change: Option<Change>) -> 
 }
 
 fn link_if_it_fits(tab: &mut Tab, passage: &Passage, change: Option<Change>) -> Option<Link> {
-    decode(&tab.ask(&Ask::Link(passage.clone(), change))).unwrap()
+    let answer = match change {
+        Some(change) => tab.ask(&LinkToWhatIf(passage.clone(), change)),
+        None => tab.ask(&LinkToPassage(passage.clone())),
+    };
+    decode(&answer).unwrap()
 }
 
 pub(crate) fn story(tab: &mut Tab) -> ToldRun {
-    decode(&tab.ask(&Ask::Story)).unwrap()
+    decode(&tab.ask(&ShownStory)).unwrap()
 }
 
 fn passages(told: &ToldRun) -> Vec<Passage> {
@@ -73,7 +79,7 @@ fn in_branch(tab: &mut Tab, action: UserAction) -> Passage {
 
 pub(crate) fn stills(tab: &mut Tab, passage: &Passage) -> Vec<Still> {
     let instants = passage.sentences.iter().map(|told| told.at).chain([passage.until]).collect();
-    decode(&tab.ask(&Ask::Stills(passage.run, instants))).unwrap()
+    decode(&tab.ask(&Stills(passage.run, instants))).unwrap()
 }
 
 /// Checks that the link to a passage has its states and its sentences, and returns its length.
@@ -119,7 +125,7 @@ fn assert_agrees_with_screen(outcome: &story::what_if::Outcome, cluster: &story:
         let nodes = Vec::from_iter(cluster.nodes().map(|it| (it.label(), &it.cut)));
         assert_eq!(outcome.leader.map(|(id, _)| id), Some(leader), "{outcome:?} beside {nodes:?}");
     }
-    let shown = page::state::stage::queue_items::queues(cluster);
+    let shown = model::state::stage::queue_items::queues(cluster);
     assert!(outcome.queues.iter().flatten().all(|queue| shown.contains(queue)));
     if let Some(page_protocol::Harm::Lost { .. }) = outcome.harm {
         assert_eq!(cluster.leader().unwrap().queues.queues, shown);
@@ -128,9 +134,9 @@ fn assert_agrees_with_screen(outcome: &story::what_if::Outcome, cluster: &story:
 
 /// Goes on in a what-if, and holds its ending against the nodes there.
 pub(crate) fn check_ending(tab: &mut Tab, passage: &Passage, change: Change, ending: &Ending) -> Pair {
-    let pair: Pair = decode(&tab.ask(&Ask::Compare(passage.clone(), change))).unwrap();
+    let pair: Pair = decode(&tab.ask(&Compare(passage.clone(), change))).unwrap();
     assert!(pair.ending == *ending && !ending.differences().is_empty(), "{change:?}");
-    tab.ask(&Ask::Continue(passage.clone(), change));
+    tab.ask(&ContinueWhatIf(passage.clone(), change));
     let branch = tab.cluster().moment.as_ref().unwrap().run;
     assert_eq!(tab.verdict().contains('✗'), ending.other.violation.is_some(), "{change:?}");
     assert_eq!(pair.ends[0].shown.at, pair.ends[1].shown.at);
@@ -153,7 +159,7 @@ pub(crate) fn check_ending(tab: &mut Tab, passage: &Passage, change: Change, end
 
 fn offers(tab: &mut Tab, passage: &Passage) -> Vec<(Kind, Change, Ending)> {
     let offer = |kind| {
-        decode::<Offer>(&tab.ask(&Ask::Offer(passage.clone(), kind)))
+        decode::<Offer>(&tab.ask(&FindOffer(passage.clone(), kind)))
             .unwrap()
             .found
             .map(|(change, ending)| (kind, change, ending))
@@ -175,8 +181,8 @@ fn each_offered_what_if_ends_as_its_words_say_also_for_the_reader_of_its_link() 
             let link = link(&mut tab, &passage, Some(change));
             lengths.push(link.fragment.len());
             let mut reader = reader(&link);
-            let (theirs, same) = decode::<Option<(Passage, Change)>>(&reader.ask(&Ask::Linked)).unwrap().unwrap();
-            let read: Pair = decode(&reader.ask(&Ask::Compare(theirs, same))).unwrap();
+            let (theirs, same) = decode::<Option<(Passage, Change)>>(&reader.ask(&LinkedWhatIf)).unwrap().unwrap();
+            let read: Pair = decode(&reader.ask(&Compare(theirs, same))).unwrap();
             let seen = |pair: &Pair| {
                 Vec::from_iter(
                     pair.tracks
@@ -215,9 +221,9 @@ fn a_what_if_with_a_large_queue_has_both_sides_until_it_is_too_much_for_a_page()
         needs_page.push(link.as_ref().map(Link::needs_page));
         if let Some(link) = link {
             let mut reader = reader(&link);
-            let linked: Option<(Passage, Change)> = decode(&reader.ask(&Ask::Linked)).unwrap();
+            let linked: Option<(Passage, Change)> = decode(&reader.ask(&LinkedWhatIf)).unwrap();
             let (theirs, same) = linked.unwrap();
-            let read: Pair = decode(&reader.ask(&Ask::Compare(theirs, same))).unwrap();
+            let read: Pair = decode(&reader.ask(&Compare(theirs, same))).unwrap();
             assert_eq!(read.ending, ending, "{thousands},000 items");
         }
     }
@@ -258,7 +264,7 @@ fn a_node_with_an_older_log_cannot_be_made_to_win() {
     );
     let passage = last_live(&mut tab);
     let answers = [1, 2, 3, 4, 5]
-        .map(|id| decode::<Result<Change, Hindrance>>(&tab.ask(&Ask::LetWin(passage.clone(), NodeId(id)))).unwrap());
+        .map(|id| decode::<Result<Change, Hindrance>>(&tab.ask(&LetWin(passage.clone(), NodeId(id)))).unwrap());
     assert_eq!(answers[0], Err(Hindrance::Halted(ONE)));
     assert_eq!(answers[3], Err(Hindrance::OlderLog(late, [2, 3, 5].map(NodeId).to_vec())));
     assert_eq!(answers.iter().flatten().count(), 2, "{answers:?}");
@@ -390,16 +396,15 @@ const STORED: &str = include_str!("../../../../../tests/recorded/what-if.link");
 #[test]
 fn a_stored_link_of_real_workers_keeps_its_states_and_its_ending() {
     let mut reader = reader(&Link { fragment: format!("what-if={STORED}"), from: Instant(0) });
-    let (passage, change) = decode::<Option<(Passage, Change)>>(&reader.ask(&Ask::Linked)).unwrap().unwrap();
+    let (passage, change) = decode::<Option<(Passage, Change)>>(&reader.ask(&LinkedWhatIf)).unwrap().unwrap();
     assert_eq!(passage.sentences[0].claim.to_string(), "Node 5 has crashed. Its heartbeats stop.");
-    let pair: Pair = decode(&reader.ask(&Ask::Compare(passage.clone(), change))).unwrap();
+    let pair: Pair = decode(&reader.ask(&Compare(passage.clone(), change))).unwrap();
     assert_eq!(pair.ending.differences(), ["Node 1 leads instead of Node 3."]);
     assert_eq!(pair.ending.common().unwrap(), "In both, 42 is kept.");
     // Node 3 has handled its timer late. It must not compete when another node is first.
     for node in [NodeId(2), NodeId(4)] {
-        let change =
-            decode::<Result<Change, Hindrance>>(&reader.ask(&Ask::LetWin(passage.clone(), node))).unwrap().unwrap();
-        let pair: Pair = decode(&reader.ask(&Ask::Compare(passage.clone(), change))).unwrap();
+        let change = decode::<Result<Change, Hindrance>>(&reader.ask(&LetWin(passage.clone(), node))).unwrap().unwrap();
+        let pair: Pair = decode(&reader.ask(&Compare(passage.clone(), change))).unwrap();
         assert_eq!(pair.ending.other.leader, Some((node, Term(2))));
     }
 }
@@ -443,7 +448,7 @@ fn a_what_if_without_the_majority_rule_runs_until_the_confirmed_push_is_lost() {
         tab.send(ToRecorder::Act(UserAction::Simulate(SimulatedFault::Call(id, None, line.parse().unwrap()))));
     }
     let passage = passages(&story(&mut tab)).remove(2);
-    let pair: Pair = decode(&tab.ask(&Ask::Compare(passage, Change::Without(raft_core::Rule::FullMajority)))).unwrap();
+    let pair: Pair = decode(&tab.ask(&Compare(passage, Change::Without(raft_core::Rule::FullMajority)))).unwrap();
     let leader = pair.ending.other.leader.unwrap().0;
     assert_eq!(
         pair.ending.differences()[..2],

@@ -1,7 +1,7 @@
 //! Situations of the gallery, step by step: a recorder builds them, and the page's state describes what it reports.
 
-use page::state::learn::variant::Variant;
-use page::state::ring::availability::availability;
+use learn::state::variant::Variant;
+use model::state::ring::availability::availability;
 use page_protocol::{Bookmark, LearnRequest, LessonFile, ToRecorder};
 use raft_core::Rules;
 

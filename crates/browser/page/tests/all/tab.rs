@@ -1,10 +1,12 @@
 //! A tab without a browser: a recorder, and the page's state that its messages fill.
 
+use std::fmt::Debug;
+
+use model::state::panel::Panel;
+use model::state::rules::verdict::{VerdictBadge, pills};
 use node::clock::{Clock, ClockSetting};
-use page::state::panel::Panel;
-use page::state::rules::verdict::{VerdictBadge, pills};
 use page_protocol::{
-    Answer, Cue, ExportKind, FromRecorder, LearnReport, LessonFile, LessonView, Question, Request, TeachReport,
+    Answer, Cue, ExportKind, FromRecorder, LearnReport, LessonFile, LessonView, Query, Question, Request, TeachReport,
     ToRecorder,
 };
 use raft_core::{Instant, NodeId};
@@ -13,6 +15,7 @@ use story::cluster::Cluster;
 use story::journal::{ActionId, Author, JournalAction, Record, ToldAct};
 use trace::ClientEvent;
 use trace::tape::NodeSegment;
+use why::messages::AskWhy;
 
 pub(crate) const LIVE_NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const TENTH_US: u64 = 100_000;
@@ -44,7 +47,7 @@ impl Tab {
     fn at(virtual_now: Instant, nodes: Vec<NodeId>) -> Tab {
         let clock = Clock::new(ClockSetting { virtual_now, ..ClockSetting::starting_at(0.0) });
         Tab {
-            recorder: Recorder::new(nodes, clock),
+            recorder: Recorder::new(nodes, clock).with_features(recorder_worker::features()),
             panel: Panel::default(),
             lesson: LessonView::default(),
             shown: None,
@@ -95,7 +98,7 @@ impl Tab {
                 Some(FromRecorder::Learn(LearnReport::Cue(cue))) => self.cue = Some(cue),
                 Some(FromRecorder::Teach(TeachReport::Read(file, link))) => self.read = Some((file, link)),
                 Some(FromRecorder::Story(story)) => self.story = Some(story),
-                Some(FromRecorder::Notice(text)) => self.notices.push(text),
+                Some(FromRecorder::Notice(text) | FromRecorder::LinkRefused(text)) => self.notices.push(text),
                 Some(FromRecorder::Answer { answer, .. }) => self.answer = Some(answer),
                 _ => {}
             }
@@ -149,33 +152,32 @@ impl Tab {
 
     /// Returns the recorder's answer to a question of *Why?*.
     pub(crate) fn why(&self, question: &str) -> Result<page_protocol::Explanation, String> {
-        recorder::why::explain(&self.recorder.recording, question, None)
+        causes::explain(&self.recorder.recording, question, None)
     }
 
     /// Returns the card that a long press on a sentence opens.
-    pub(crate) fn why_sentence(&mut self, sentence: &story::Sentence) -> Result<story::cards::WhyCard, String> {
-        let request =
-            story::cards::CardRequest::Why { question: Some(page::state::why::of_sentence(sentence)), sentence: None };
+    pub(crate) fn why_sentence(&mut self, sentence: &story::Sentence) -> Result<why::messages::WhyCard, String> {
+        let request = AskWhy { question: Some(model::state::questions::of_sentence(sentence)), sentence: None };
         Ok(node::codec::decode(&self.card(&request)?).unwrap())
     }
 
     /// Returns the encoded content of a card, or why there is none.
-    pub(crate) fn card(&mut self, request: &story::cards::CardRequest) -> Result<Vec<u8>, String> {
-        let question = Question::Card(node::codec::encode(request));
+    pub(crate) fn card(&mut self, query: &(impl Query + Debug)) -> Result<Vec<u8>, String> {
+        let question = Question::from(query);
         self.send(ToRecorder::Ask { number: 0, question });
         match self.answer.take() {
             Some(Answer::Bytes(bytes)) => Ok(bytes),
-            other => Err(format!("{other:?} for {request:?}")),
+            other => Err(format!("{other:?} for {query:?}")),
         }
     }
 
     /// Returns the encoded answer to a request about episodes.
-    pub(crate) fn ask(&mut self, request: &story::requests::EpisodeRequest) -> Vec<u8> {
-        let question = Question::Episode(node::codec::encode(request));
+    pub(crate) fn ask(&mut self, query: &(impl Query + Debug)) -> Vec<u8> {
+        let question = Question::from(query);
         self.send(ToRecorder::Ask { number: 0, question });
         match self.answer.take() {
             Some(Answer::Bytes(bytes)) => bytes,
-            other => panic!("{other:?} for {request:?}"),
+            other => panic!("{other:?} for {query:?}"),
         }
     }
 

@@ -1,6 +1,6 @@
 //! The stories and cues that the stage gets for the steps of lessons and for challenges.
 
-use page::state::learn::cues::{Start, start};
+use model::state::learn::cues::{Start, start};
 use page_protocol::{Cue, CueKind, LearnRequest, LessonFile, NO_ANSWER, Request, ToRecorder};
 use raft_core::{Instant, NodeId};
 use story::lanes::Lanes;

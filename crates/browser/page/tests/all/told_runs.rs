@@ -7,6 +7,7 @@ use ftqueue::{Command, Operation};
 use node::codec;
 use page_protocol::{LearnRequest, LessonFile, LogsRun, Question, Request, ToRecorder};
 use raft_core::{Instant, NodeId, Payload, Role, Rule, Rules};
+use set_up::messages::RunLogs;
 use sim::{Scenario, ScenarioOptions};
 use story::cluster::Cluster;
 use story::journal::{ActionId, Author, JournalAction, Record};
@@ -389,7 +390,7 @@ fn assert_unattended(told: &ToldRun) {
 fn the_runs_of_typed_logs_are_told() {
     for wanted in [LogsRun::History, LogsRun::Start(None), LogsRun::Start(Some(0))] {
         let mut tab = tab();
-        let question = Question::RunLogs("1 2 4\n1 2\n1 2\n1\n1 3".to_owned(), wanted);
+        let question = Question::from(&RunLogs("1 2 4\n1 2\n1 2\n1\n1 3".to_owned(), wanted));
         tab.send(ToRecorder::Ask { number: 1, question });
         assert_unattended(&checked_story(&mut tab));
     }
@@ -402,7 +403,7 @@ fn the_runs_to_typed_votes_commit_indexes_and_crashes_are_told() {
         ("1 2 4 crashed; 1 2 term 4 vote 1 commit 1; 1 2; 1; 1 3", LogsRun::History),
         ("1 2 crashed; 1; 1 3", LogsRun::Commit(page_protocol::LogCell { row: 0, index: 2 })),
     ] {
-        let (mut tab, question) = (tab(), Question::RunLogs(text.to_owned(), wanted));
+        let (mut tab, question) = (tab(), Question::from(&RunLogs(text.to_owned(), wanted)));
         tab.send(ToRecorder::Ask { number: 1, question });
         assert_unattended(&checked_story(&mut tab));
     }
@@ -413,7 +414,7 @@ fn the_run_of_typed_logs_tells_each_leader() {
     let (mut tab, mut most) = (tab(), 0);
     // Each try has other timeouts.
     for _ in 0..60 {
-        let question = Question::RunLogs("1 1 2\n1 1 3 3\n1 1 3".to_owned(), LogsRun::Start(None));
+        let question = Question::from(&RunLogs("1 1 2\n1 1 3 3\n1 1 3".to_owned(), LogsRun::Start(None)));
         tab.send(ToRecorder::Ask { number: 1, question });
         let (told, mut won) = (checked_story(&mut tab), Vec::new());
         for sentence in told.episodes.iter().flat_map(|episode| &episode.sentences) {
@@ -436,7 +437,7 @@ fn the_run_of_typed_logs_tells_each_leader() {
 fn a_person_who_acts_in_a_prepared_run_has_not_made_its_earlier_actions() {
     for is_at_once in [true, false] {
         let mut tab = tab();
-        let question = Question::RunLogs("1 2\n1 2\n1".to_owned(), LogsRun::Start(None));
+        let question = Question::from(&RunLogs("1 2\n1 2\n1".to_owned(), LogsRun::Start(None)));
         tab.send(ToRecorder::Ask { number: 1, question });
         let until = checked_story(&mut tab).until;
         look_at(&mut tab, if is_at_once { Instant(0) } else { until });
@@ -585,7 +586,7 @@ fn the_saved_run_of_real_nodes_is_told() {
 
 #[test]
 fn each_of_several_equal_items_has_its_own_push_as_its_cause() {
-    use page::state::why::{occurrence, of_item};
+    use model::state::questions::{occurrence, of_item};
     let lines = ["create_queue 7", "push 1 42", "push 1 42", "pop 1", "push 1 7", "push 1 42", "push 1 42"];
     let mut tab = Tab::watching(&live_run(12, &Vec::from_iter((2..).zip(lines.map(test_kit::runs::submit)))), 0);
     look_at(&mut tab, Instant(1_100_000));

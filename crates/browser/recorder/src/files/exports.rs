@@ -21,8 +21,7 @@ use trace::{RunEvent, RunEventKind};
 use super::RunFiles;
 use super::earlier_runs::earlier_runs;
 use super::saved_runs::{file_name, saved_run, test_of};
-use crate::recording::Recording;
-use crate::recording::format;
+use crate::recording::{Recording, format};
 use crate::run::Run;
 use crate::run::event_stream::EventStream;
 use crate::run_file::{self, LINK_CHARACTERS_MAX, RunFileError};
@@ -396,7 +395,7 @@ impl RunFiles {
     }
 
     /// Has the page save a file that ends with these bytes.
-    pub(crate) fn save_file(&mut self, name: String, mime: &'static str, bytes: Vec<u8>) {
+    pub fn save_file(&mut self, name: String, mime: &'static str, bytes: Vec<u8>) {
         self.exports.parts.extend([FilePart::Bytes(bytes), FilePart::End { name, mime }]);
     }
 

@@ -4,7 +4,7 @@
 
 use std::rc::Rc;
 
-use page_protocol::RunId;
+use page_protocol::{FromRecorder, RunId};
 use raft_core::{Instant, NodeId};
 use sim::file::FileError;
 
@@ -13,8 +13,7 @@ use super::saved_runs::{differs_notice, rebuild_branches, rebuild_first_run};
 use crate::BUILD;
 use crate::recording::{RUNS_MAX, Recording, cut};
 use crate::run::{LIVE_NAME, Run};
-use crate::run_file::episode_link;
-use crate::run_file::{self, FILE_BYTES_MAX, Head, LINK_BYTES_MAX, Opened, RunFileError};
+use crate::run_file::{self, FILE_BYTES_MAX, Head, LINK_BYTES_MAX, Opened, RunFileError, episode_link};
 use crate::task::{self, Task, Yielder};
 
 /// A file or link that is being opened.
@@ -29,6 +28,7 @@ struct Source {
     name: String,
     /// The last sentence of the notice if it cannot be opened: what was not affected.
     unaffected: &'static str,
+    is_link: bool,
 }
 
 /// Where a file comes from.
@@ -41,9 +41,9 @@ pub(crate) enum Origin {
 }
 
 /// The rebuilt runs of a file.
-pub(crate) struct OpenedRuns {
+pub struct OpenedRuns {
     /// The first run, then its branches. Each is numbered by its place in this list until the recorder adds it.
-    pub(crate) runs: Vec<Run>,
+    pub runs: Vec<Run>,
     /// The instant to show.
     pub(super) at: Instant,
     /// The head of the file and the build that wrote it; `None` for a scenario.
@@ -54,7 +54,7 @@ pub(crate) struct OpenedRuns {
 
 impl OpenedRuns {
     /// Returns the place of the run to show.
-    pub(crate) fn shown(&self) -> u32 {
+    pub fn shown(&self) -> u32 {
         self.saved.as_ref().map_or(0, |(head, _)| head.shown.0)
     }
 
@@ -86,7 +86,7 @@ impl RunFiles {
         let (bytes_max, room) =
             if is_episode { (episode_link::READ_LETTERS_MAX, RUNS_MAX) } else { (LINK_BYTES_MAX, recording.room()) };
         let base64 = (link.len() <= bytes_max).then(|| link.to_owned());
-        let from = Source { name: "The link".to_owned(), unaffected: "Your own cluster runs as usual" };
+        let from = Source { name: "The link".to_owned(), unaffected: "Your own cluster runs as usual", is_link: true };
         let work = |yielder: Rc<Yielder>| async move {
             let mut opened = runs_of_link(&base64.ok_or(RunFileError::LongLink)?, room, &yielder).await?;
             for run in &mut opened.runs {
@@ -134,7 +134,7 @@ impl RunFiles {
             Ok(opened)
         });
         let unaffected = "Everything is as it was";
-        self.start_opening(recording, Source { name, unaffected }, task);
+        self.start_opening(recording, Source { name, unaffected, is_link: false }, task);
     }
 
     fn start_opening(
@@ -181,9 +181,10 @@ impl RunFiles {
 }
 
 fn end_opening(recording: &mut Recording, from: &Source, opened: Result<OpenedRuns, RunFileError>) {
-    let Source { name, unaffected } = from;
+    let Source { name, unaffected, is_link } = from;
     if let Err(why) = opened.and_then(|opened| add_opened(recording, name, opened)) {
-        recording.notify(format!("{name} cannot be opened: {why}. {unaffected}."));
+        let text = format!("{name} cannot be opened: {why}. {unaffected}.");
+        recording.out.push(if *is_link { FromRecorder::LinkRefused(text) } else { FromRecorder::Notice(text) });
     }
 }
 
@@ -201,7 +202,7 @@ pub(super) fn open_any(recording: &mut Recording, bytes: Vec<u8>) -> Result<(), 
 }
 
 /// Adds the runs of a file and shows the saved instant. If its hash differs from the saved one, a notice says so.
-pub(crate) fn add_opened(recording: &mut Recording, name: &str, opened: OpenedRuns) -> Result<(), RunFileError> {
+pub fn add_opened(recording: &mut Recording, name: &str, opened: OpenedRuns) -> Result<(), RunFileError> {
     let own = opened.runs.iter().filter(|run| !run.is_computed && !run.is_in_lesson);
     check_room(own.count(), recording.room())?;
     let (first, shown) = (recording.next_run, opened.shown());
@@ -239,7 +240,7 @@ pub(crate) fn add_opened(recording: &mut Recording, name: &str, opened: OpenedRu
 }
 
 /// Rebuilds the runs in the Base64 characters of a link.
-pub(crate) async fn runs_of_link(base64: &str, room: usize, yielder: &Yielder) -> Result<OpenedRuns, RunFileError> {
+pub async fn runs_of_link(base64: &str, room: usize, yielder: &Yielder) -> Result<OpenedRuns, RunFileError> {
     if episode_link::is_one(base64) {
         return runs_of_episode(base64, room, yielder).await;
     }

@@ -13,11 +13,10 @@ use super::exports::LOST_ITS_ROOT;
 use super::saved_runs::{end_branches, saved_tree, with_ancestors, with_senders};
 use crate::recording::Recording;
 use crate::run::{Linked, Run};
-use crate::run_file::SavedRun;
-use crate::run_file::episode_link;
+use crate::run_file::{SavedRun, episode_link};
 
 /// Returns the link to a passage, with the branch of a what-if if there is one. It is `None` if it would be too long.
-pub(crate) fn link_to_passage(
+pub fn link_to_passage(
     recording: &Recording,
     passage: &Passage,
     what_if: Option<(Change, &Run)>,

@@ -28,13 +28,7 @@ pub const OPENED_BYTES_MAX: usize = TAPE_BYTES_MAX + BRANCHES_BYTES_MAX + (BRANC
 
 /// Returns the data that reopens a run at an instant, including the runs that it continues from.
 /// Of the first run, it contains the part between `from` and `until`. Returns `None` if a run that it continues from was deleted.
-pub(crate) fn saved_run(
-    recording: &Recording,
-    run: &Run,
-    at: Instant,
-    from: Instant,
-    until: Instant,
-) -> Option<SavedRun> {
+pub fn saved_run(recording: &Recording, run: &Run, at: Instant, from: Instant, until: Instant) -> Option<SavedRun> {
     // The live run can continue from another one, but its own tape is enough to rebuild it. Earlier instants are on the other's tape.
     let shown = if run.branch.is_some() { run } else { recording.run_at(run, at) };
     let runs = with_ancestors(recording, shown)?;
@@ -278,7 +272,7 @@ fn bounded(at: Instant, left: Instant) -> Instant {
 }
 
 /// Returns a file name without an extension for a run of this name. Letters of all scripts stay.
-pub(crate) fn file_name(name: &str) -> String {
+pub fn file_name(name: &str) -> String {
     const LETTERS_MAX: usize = 40;
     let is_unsafe = |letter: char| match letter {
         // These reverse the text that follows, so a name could look as if it had another extension.

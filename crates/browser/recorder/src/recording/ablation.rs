@@ -29,7 +29,7 @@ pub(super) struct ViolationWatch {
 
 impl Run {
     /// Returns the rules without which a node has run up to an instant, here or in the runs before this one.
-    pub(crate) fn rules_off(&self, until: Instant) -> Vec<Rule> {
+    pub fn rules_off(&self, until: Instant) -> Vec<Rule> {
         let off = self.checked_run.tape.ablations.until(until);
         off.into_iter().map(|(rule, _)| rule).collect()
     }
@@ -40,7 +40,7 @@ impl Run {
     }
 
     /// Reports whether a node has run without a rule.
-    pub(crate) fn is_ablated(&self) -> bool {
+    pub fn is_ablated(&self) -> bool {
         !self.rules_off(Instant::NEVER).is_empty()
     }
 
@@ -50,12 +50,12 @@ impl Run {
     }
 
     /// Returns those that they follow at an instant.
-    pub(crate) fn edits_at(&self, at: Instant) -> Edits {
+    pub fn edits_at(&self, at: Instant) -> Edits {
         self.checked_run.tape.ablations.edits_at(at)
     }
 
     /// Reports whether it has any.
-    pub(crate) fn is_edited(&self) -> bool {
+    pub fn is_edited(&self) -> bool {
         !self.edits().is_empty()
     }
 
@@ -96,7 +96,7 @@ impl Run {
     }
 
     /// Returns the first violation.
-    pub(crate) fn first_violation(&self) -> Option<ReportedViolation> {
+    pub fn first_violation(&self) -> Option<ReportedViolation> {
         self.failures().violation.as_ref().map(Violation::reported)
     }
 
@@ -107,7 +107,7 @@ impl Run {
     }
 
     /// Returns the same if only a rule can be the cause.
-    pub(crate) fn ablated_violation(&self) -> Option<Instant> {
+    pub fn ablated_violation(&self) -> Option<Instant> {
         self.provoked_violation().filter(|at| !self.is_edited() && !self.is_altered(*at))
     }
 
@@ -136,7 +136,7 @@ impl Run {
 
 impl Recording {
     /// Returns the rules in force at an instant of a run: those of a running node, or else those with which one would start.
-    pub(crate) fn rules_at(&self, run: &Run, moment: &ClusterAt) -> Rules {
+    pub fn rules_at(&self, run: &Run, moment: &ClusterAt) -> Rules {
         self.setting_at(run, moment, Node::rules).unwrap_or_default()
     }
 

@@ -13,7 +13,7 @@ use trace::UserAction;
 use super::{Recording, cut};
 use crate::run::{GOES_ON, Run};
 
-/// Gets each action before it changes a run. The open lesson is such a filter.
+/// Gets each action before it changes a run. The features together are such a filter.
 pub(crate) trait ActionFilter {
     /// Reports whether the filter has carried out or refused the action itself. If not, the action goes into a branch.
     fn takes(&mut self, recording: &mut Recording, action: &UserAction) -> bool;
@@ -141,7 +141,7 @@ impl Recording {
     }
 
     /// Runs a branch again from its start, with its acts up to an instant as `change` returns them. The result ends with the last of these.
-    pub(crate) fn rebuilt(
+    pub fn rebuilt(
         &self,
         run: &Run,
         id: RunId,
@@ -176,7 +176,7 @@ impl Recording {
     }
 
     /// Stores a branch that the page has computed as an answer. It has the next number, and needs no room.
-    pub(crate) fn add_computed_branch(&mut self, mut run: Run) -> RunId {
+    pub fn add_computed_branch(&mut self, mut run: Run) -> RunId {
         run.is_computed = true;
         run.is_acted_on = false;
         let id = self.add_branch(run);
@@ -198,7 +198,7 @@ impl Recording {
     }
 
     /// Returns a branch with the next number, which continues the cuts and the calls at an instant of a run. It is not stored yet.
-    pub(crate) fn new_branch(&self, run: &Run, at: Instant, seed: u64) -> Run {
+    pub fn new_branch(&self, run: &Run, at: Instant, seed: u64) -> Run {
         let parent = self.run_at(run, at);
         let start = parent.continuation(at);
         let mut run = Run::branch(parent, RunId(self.next_run), at, start.frames, start.in_progress, seed);
@@ -217,7 +217,8 @@ impl Recording {
         }
     }
 
-    pub(crate) fn name(&mut self, run: RunId, name: &str) {
+    /// Gives a run another name.
+    pub fn name(&mut self, run: RunId, name: &str) {
         if let Some(run) = self.runs.get_mut(&run)
             && !name.trim().is_empty()
         {

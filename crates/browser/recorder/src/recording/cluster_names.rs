@@ -1,17 +1,17 @@
 //! The names of clusters that were started from opened runs: `beside-1-n7` is the first one, and has seven founders.
 
 /// Starts the name of every such cluster.
-pub(crate) const BESIDE_PREFIX: &str = "beside-";
+pub const BESIDE_PREFIX: &str = "beside-";
 
 /// The highest number of such a cluster.
 #[cfg(any(test, target_arch = "wasm32"))]
-pub(crate) const BESIDE_MAX: u32 = 99;
+pub const BESIDE_MAX: u32 = 99;
 
 /// Returns the numbers that a new cluster can have, in the order in which to try them. `names` are the names of all clusters.
 ///
 /// Numbers that were never used come first, because bookmarks may still name a deleted cluster.
 #[cfg(any(test, target_arch = "wasm32"))]
-pub(crate) fn free_numbers(names: &[String]) -> impl Iterator<Item = u32> {
+pub fn free_numbers(names: &[String]) -> impl Iterator<Item = u32> {
     let number_of = |name: &String| name.strip_prefix(BESIDE_PREFIX)?.split('-').next()?.parse::<u32>().ok();
     let used: Vec<u32> = names.iter().filter_map(number_of).collect();
     let highest = used.iter().copied().max().unwrap_or(0).min(BESIDE_MAX);

@@ -13,9 +13,9 @@ use crate::run::Run;
 const DELETED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
 /// A run that was deleted with its branches, and what the page showed at that moment.
-pub(crate) struct Deleted {
+pub struct Deleted {
     /// The run itself is the last one, after all that continue from it.
-    pub(crate) runs: Vec<Run>,
+    pub runs: Vec<Run>,
     shown: RunId,
     pub(crate) at: Option<Instant>,
     /// Whether a person wanted to restore it while there were too many runs. It is then restored before later deletions: those make room for it.

@@ -25,7 +25,7 @@ impl Recording {
     ///
     /// Each has the instant of its last step, and the last entry that the node then knew to be committed, as far as its
     /// log has reached at each later start.
-    pub(crate) fn commits_before_crashes<'a>(
+    pub fn commits_before_crashes<'a>(
         &'a self,
         run: &'a Run,
         id: NodeId,

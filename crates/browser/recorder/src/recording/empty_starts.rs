@@ -12,7 +12,7 @@ use crate::run::Run;
 const EMPTY_START: &str = "Empty disks";
 
 /// Returns a run that has nothing but the disks of a cluster at instant 0.
-pub(crate) fn empty_start(setup: &Setup, id: RunId) -> Run {
+pub fn empty_start(setup: &Setup, id: RunId) -> Run {
     let mut run = Run::new(&setup.members(), id, EMPTY_START.to_owned(), TAPE_BYTES_MAX);
     run.record_all(setup.first_disks());
     run
@@ -27,7 +27,7 @@ impl Run {
 
 impl Recording {
     /// Reports whether the run with this number is an empty start.
-    pub(crate) fn is_empty_start(&self, id: RunId) -> bool {
+    pub fn is_empty_start(&self, id: RunId) -> bool {
         self.runs.get(&id).is_some_and(Run::is_empty_start)
     }
 
@@ -41,13 +41,13 @@ impl Recording {
     }
 
     /// Returns the empty start of a run if no other run needs it.
-    pub(crate) fn own_empty_start(&self, id: RunId) -> Option<RunId> {
+    pub fn own_empty_start(&self, id: RunId) -> Option<RunId> {
         let (parent, _) = self.runs.get(&id)?.branched_from?;
         (self.is_empty_start(parent) && self.forks_of(parent).count() == 1).then_some(parent)
     }
 
     /// Returns the instants at which other runs continue from a run. Deleted ones count, because they can be restored.
-    pub(crate) fn forks_of(&self, id: RunId) -> impl Iterator<Item = Instant> {
+    pub fn forks_of(&self, id: RunId) -> impl Iterator<Item = Instant> {
         let all = self.runs.values().chain(self.deleted.iter().flat_map(|deleted| &deleted.runs));
         all.filter_map(move |run| run.branched_from.filter(|(parent, _)| *parent == id).map(|(_, at)| at))
     }

@@ -43,17 +43,18 @@ impl Recording {
         &self.runs[&LIVE]
     }
 
-    pub(crate) fn live_mut(&mut self) -> &mut Run {
+    /// Returns the live run for a change.
+    pub fn live_mut(&mut self) -> &mut Run {
         self.runs.get_mut(&LIVE).expect("the live run is never deleted")
     }
 
     /// Returns the shown run.
-    pub(crate) fn run_shown(&self) -> &Run {
+    pub fn run_shown(&self) -> &Run {
         &self.runs[&self.view.run]
     }
 
     /// Returns the shown run and the shown instant.
-    pub(crate) fn shown(&self) -> (&Run, Instant) {
+    pub fn shown(&self) -> (&Run, Instant) {
         let run = self.run_shown();
         let at = match self.view.at {
             // While no node takes a step, the story still goes on.
@@ -70,7 +71,7 @@ impl Recording {
     }
 
     /// Returns the run whose tape contains an instant of `run`: `run` itself, or one that it continues from.
-    pub(crate) fn run_at<'a>(&'a self, run: &'a Run, at: Instant) -> &'a Run {
+    pub fn run_at<'a>(&'a self, run: &'a Run, at: Instant) -> &'a Run {
         match self.before(run) {
             Some((parent, left)) if at < left => self.run_at(parent, at),
             _ => run,
@@ -78,7 +79,7 @@ impl Recording {
     }
 
     /// Returns the runs that lead to an instant of `run`, latest first, each with the last instant that belongs to this history.
-    pub(crate) fn lineage<'a>(&'a self, run: &'a Run, at: Instant) -> impl Iterator<Item = (&'a Run, Instant)> {
+    pub fn lineage<'a>(&'a self, run: &'a Run, at: Instant) -> impl Iterator<Item = (&'a Run, Instant)> {
         iter::successors(Some((self.run_at(run, at), at)), |(run, _)| {
             let (parent, left) = self.before(run)?;
             Some((self.run_at(parent, left), left))
@@ -86,7 +87,7 @@ impl Recording {
     }
 
     /// Returns the journal of the runs that lead to an instant of `run`. For those that have none, it is guessed from `guessed_from` on.
-    pub(crate) fn journal(&self, run: &Run, guessed_from: Option<Instant>, until: Instant) -> Journal {
+    pub fn journal(&self, run: &Run, guessed_from: Option<Instant>, until: Instant) -> Journal {
         let mut journal = Journal::default();
         for (part, until) in Vec::from_iter(self.lineage(run, until)).into_iter().rev() {
             part.continue_journal(&mut journal, guessed_from.map(|from| from.min(until)), until);
@@ -112,7 +113,7 @@ impl Recording {
 
     /// Reports whether a file must contain the node inputs of a run. A branch usually needs none, because it is rebuilt from its parent. But if
     /// inputs from before its start arrived late, the parent would give it another start.
-    pub(crate) fn needs_its_tape(&self, run: &Run) -> bool {
+    pub fn needs_its_tape(&self, run: &Run) -> bool {
         let Some(branch) = &run.branch else { return true };
         self.before(run).is_some_and(|(parent, left)| parent.checked_run.tape.start_hashes(left) != branch.start_hashes)
     }
@@ -130,7 +131,7 @@ impl Recording {
     }
 
     /// Returns the earliest instant of a run that can be shown, including the runs that it continues from.
-    pub(crate) fn first_known(&self, run: &Run) -> Instant {
+    pub fn first_known(&self, run: &Run) -> Instant {
         let before = self.before(run).map(|(parent, left)| (self.first_known(parent), left));
         // The earlier runs count only while no gap separates them from this one.
         let known = before.filter(|(known, left)| known <= left && run.first() <= *left);
@@ -148,7 +149,7 @@ impl Recording {
     }
 
     /// Returns the contents of a member's disk at an instant of a run, or `None` if the recorder has never seen it run.
-    pub(crate) fn disk_at(&self, run: &Run, id: NodeId, at: Instant) -> Option<DiskState> {
+    pub fn disk_at(&self, run: &Run, id: NodeId, at: Instant) -> Option<DiskState> {
         self.lineage(run, at).find_map(|(run, at)| run.checked_run.tape.disk(id, at))
     }
 
@@ -173,7 +174,7 @@ impl Recording {
     }
 
     /// Returns a hash of all nodes at an instant of a run.
-    pub(crate) fn hash_at(&self, run: &Run, at: Instant) -> u64 {
+    pub fn hash_at(&self, run: &Run, at: Instant) -> u64 {
         self.run_at(run, at).checked_run.tape.cluster_at(at).hash()
     }
 }

@@ -5,7 +5,7 @@
 //! complete, unless the host has announced the end of a node that it has not passed on yet. If the page asks for another run or
 //! instant meanwhile, the waiting messages are handled first.
 
-use page_protocol::{Answer, LIVE, Question, TeachRequest, ToRecorder};
+use page_protocol::{Answer, LIVE, Question, TeachRequest, ToRecorder, Waits};
 use raft_core::{Instant, NodeId};
 
 use super::Recording;
@@ -74,7 +74,8 @@ impl Recording {
             ToRecorder::Act(_) | ToRecorder::Teach(TeachRequest::Inspect(_)) => true,
             ToRecorder::Do(request) => request.is_about_the_instant(),
             ToRecorder::Ask { question, .. } => {
-                matches!(question, Question::Settled | Question::Why(..) | Question::Episode(_) | Question::RunFile)
+                matches!(question, Question::Settled | Question::RunFile)
+                    || question.waits() == Waits::ForCompleteInstant
             }
             _ => false,
         };

@@ -3,7 +3,7 @@
 //! The page hears of a step from the node itself, so it is ahead of the replay: by up to a second while the cluster is idle. Without this
 //! wait, the answer could contradict the value that a person has clicked.
 
-use page_protocol::{LIVE, Question, Seen, ToRecorder};
+use page_protocol::{LIVE, Seen, ToRecorder, Waits};
 use raft_core::{Instant, NodeId};
 
 use super::Recording;
@@ -38,10 +38,8 @@ impl Recording {
 
     /// Stores the message for later if it asks about the present and the replay is behind. Returns whether it did.
     pub(crate) fn defer_if_behind(&mut self, message: &ToRecorder) -> bool {
-        let is_about_nodes = matches!(
-            message,
-            ToRecorder::Ask { question: Question::Why(..) | Question::Card(_) | Question::Episode(_), .. }
-        );
+        let is_about_nodes =
+            matches!(message, ToRecorder::Ask { question, .. } if question.waits() >= Waits::ForReplay);
         let waits = is_about_nodes && self.view.run == LIVE && self.view.at.is_none() && self.lag() != Lag::default();
         if waits {
             self.questions.messages.push(message.clone());

@@ -20,7 +20,7 @@ const BRANCH_MAX: Duration = Duration::from_millis(120_000);
 
 impl Recording {
     /// Returns the route from the shown instant to a later one. That of a preview ends with the last change.
-    pub(crate) fn route(&self, kind: CueKind, until: Instant) -> Route {
+    pub fn route(&self, kind: CueKind, until: Instant) -> Route {
         let from = self.shown().1;
         let (mut stops, leg_ms) = match kind {
             CueKind::Beginning | CueKind::Sequel => {
@@ -66,7 +66,7 @@ impl Recording {
     }
 
     /// Reports whether the page follows a route, and has not reached its end.
-    pub(crate) fn is_on_route(&self) -> bool {
+    pub fn is_on_route(&self) -> bool {
         self.view.on_route == Some((self.view.run, self.shown().1))
     }
 

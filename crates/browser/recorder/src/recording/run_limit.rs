@@ -13,7 +13,7 @@ use crate::run::Run;
 ///
 /// There can be more than these. A rollback needs its place only at the end of its work, a lesson can leave its run
 /// behind, and a reload restores what the last visit had.
-pub(crate) const RUNS_MAX: usize = 32;
+pub const RUNS_MAX: usize = 32;
 /// A notice warns when only so many more runs fit.
 const ROOM_WARNED: usize = 4;
 /// The most computed runs that the page keeps without a reason.
@@ -40,7 +40,7 @@ impl Recording {
 
     /// Drops the oldest computed runs beyond their limit. A run stays while it is shown, or while another run continues
     /// from it.
-    pub(crate) fn drop_old_computed_runs(&mut self) {
+    pub fn drop_old_computed_runs(&mut self) {
         let is_needed = |id: RunId| id == self.view.run || self.forks_of(id).next().is_some();
         let spare = self.runs.values().rev().filter(|run| run.is_recomputable());
         let spare = spare.map(|run| run.id).filter(|id| !self.is_empty_start(*id));
@@ -55,7 +55,7 @@ impl Recording {
     }
 
     /// Lets the runs that a lesson leaves behind count as the person's own.
-    pub(crate) fn adopt_lesson_runs(&mut self) {
+    pub fn adopt_lesson_runs(&mut self) {
         let deleted = self.deleted.iter_mut().flat_map(|deleted| &mut deleted.runs);
         for run in self.runs.values_mut().chain(deleted) {
             run.is_in_lesson = false;
@@ -63,7 +63,7 @@ impl Recording {
     }
 
     /// Returns how many more runs fit.
-    pub(crate) fn room(&self) -> usize {
+    pub fn room(&self) -> usize {
         RUNS_MAX.saturating_sub(self.own_count())
     }
 

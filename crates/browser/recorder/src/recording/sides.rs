@@ -44,7 +44,7 @@ fn missed_acts(parent: &Run, at: Instant) -> Vec<UserAction> {
 }
 
 /// Returns the act with which a branch does the same to these nodes, if it can.
-pub(crate) fn repetition(act: &ToldAct, moment: &ClusterAt) -> Option<UserAction> {
+pub fn repetition(act: &ToldAct, moment: &ClusterAt) -> Option<UserAction> {
     Some(match *act {
         ToldAct::Crash(id) => UserAction::Crash(id),
         ToldAct::Start(id) => UserAction::Start(id),
@@ -67,7 +67,7 @@ pub(crate) fn repetition(act: &ToldAct, moment: &ClusterAt) -> Option<UserAction
 
 /// Returns the actions with which a branch cuts the links that a scenario has cut at an instant. The simulated network
 /// has cut them, so the states of the nodes do not have them.
-pub(crate) fn cuts_of_scenario(parent: &Run, at: Instant) -> Vec<UserAction> {
+pub fn cuts_of_scenario(parent: &Run, at: Instant) -> Vec<UserAction> {
     let Some((cuts, link)) = parent.scenario_cuts.as_ref().zip(parent.links()) else {
         return Vec::new();
     };

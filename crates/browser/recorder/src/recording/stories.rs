@@ -13,7 +13,7 @@ use story::journal::{Author, ToldAct, just_before};
 use story::{Claim, Recall, Teller, ToldRun};
 use trace::Guarantee;
 
-pub(crate) use self::limit::StoryLimit;
+pub use self::limit::StoryLimit;
 use self::replay::Replay;
 use super::Recording;
 use crate::run::{GOES_ON, Run};
@@ -65,12 +65,12 @@ impl Recording {
     }
 
     /// Reports whether the page shows stories.
-    pub(crate) fn sends_stories(&self) -> bool {
+    pub fn sends_stories(&self) -> bool {
         self.stories.are_wanted
     }
 
     /// Ends the story of one run early, or of none.
-    pub(crate) fn limit_story(&mut self, limit: Option<StoryLimit>) {
+    pub fn limit_story(&mut self, limit: Option<StoryLimit>) {
         self.stories.limit = limit;
     }
 
@@ -128,7 +128,7 @@ impl Recording {
     }
 
     /// Tells a run after one instant and up to another, at once. It need not be one of the stored runs.
-    pub(crate) fn narrate(&self, run: &Run, after: Instant, until: Instant, recall: &Recall) -> Teller {
+    pub fn narrate(&self, run: &Run, after: Instant, until: Instant, recall: &Recall) -> Teller {
         self.completed(run, self.replay(run, after, until, recall)).teller
     }
 
@@ -157,7 +157,7 @@ impl Recording {
     }
 
     /// Returns the story of the shown run at once.
-    pub(crate) fn shown_story(&self) -> ToldRun {
+    pub fn shown_story(&self) -> ToldRun {
         let run = self.run_shown();
         let subject = self.subject(run);
         self.told(run, self.completed(run, self.replay_of(run, subject)), subject)
@@ -341,12 +341,12 @@ impl Recording {
 }
 
 /// Reports whether a finding at the first violation only repeats the claim about that.
-pub(crate) fn closes(finding: &Finding) -> bool {
+pub fn closes(finding: &Finding) -> bool {
     matches!(finding, Finding::WrongStep { check: Check::Guarantee(..), .. } | Finding::Harm(Harm::TwoLeaders { .. }))
 }
 
 /// Returns the claim about the first violation of a run.
-pub(crate) fn violation_of(run: &Run) -> Option<Claim> {
+pub fn violation_of(run: &Run) -> Option<Claim> {
     let violation = run.failures().violation?;
     let guarantee = violation.guarantee;
     let leaders = run.harms().into_iter().find_map(|(_, harm)| match harm {

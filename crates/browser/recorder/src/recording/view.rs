@@ -13,8 +13,7 @@ use story::requests::Still;
 use trace::UserAction;
 use trace::tape::ClusterAt;
 
-use super::Recording;
-use super::shown_nodes;
+use super::{Recording, shown_nodes};
 use crate::run::Run;
 use crate::run::findings::Failures;
 use crate::run::verdict::violating_steps;
@@ -24,12 +23,12 @@ const CALLS_SHOWN_MAX: usize = 3;
 
 /// The run and the instant that the page shows, and what was sent to it.
 #[derive(Default)]
-pub(crate) struct View {
-    pub(crate) run: RunId,
+pub struct View {
+    pub run: RunId,
     /// The shown instant; `None` for the end of the run.
-    pub(crate) at: Option<Instant>,
+    pub at: Option<Instant>,
     /// The last position that was shown as a part of a route.
-    pub(crate) on_route: Option<page_protocol::Position>,
+    pub on_route: Option<page_protocol::Position>,
     /// The answer to the player's last move, until it is sent.
     pub(super) advanced: Option<FromRecorder>,
     /// The selected message and its receiver.
@@ -43,9 +42,9 @@ pub(crate) struct View {
     /// The rules of Raft at the shown instant, if that is past.
     pub(super) rules: Rules,
     /// Whether the page has to get the shown instant again.
-    pub(crate) is_stale: bool,
+    pub is_stale: bool,
     /// Whether one of `parts` may have changed.
-    pub(crate) panel_is_stale: bool,
+    pub panel_is_stale: bool,
     /// The parts around the shown instant as they were last sent, always in the same order. The timeline view is the last one.
     parts: Vec<FromRecorder>,
     /// When the timeline was last described for screen readers, in virtual time.
@@ -157,7 +156,8 @@ impl Recording {
         changes.take(LINES_MAX).collect()
     }
 
-    pub(crate) fn verdict(&self) -> Verdict {
+    /// Returns what the checkers say of the shown run.
+    pub fn verdict(&self) -> Verdict {
         /// The checkers leave the processor to the nodes, so a smaller delay is normal and not shown.
         const BEHIND_US: u64 = 1_500_000;
         let run = self.run_shown();
@@ -225,7 +225,7 @@ impl Recording {
     }
 
     /// Returns the cluster at an instant of the shown run, as the page would show it.
-    pub(crate) fn cluster_at(&self, at: Instant) -> Cluster {
+    pub fn cluster_at(&self, at: Instant) -> Cluster {
         let run = self.run_shown();
         let moment = self.run_at(run, at).checked_run.tape.cluster_at(at);
         let mut cluster = Cluster::of_nodes(self.described_nodes(run, &moment, at, None));
@@ -235,7 +235,7 @@ impl Recording {
     }
 
     /// Returns an instant of any run for a picture, with the messages that have just left their senders.
-    pub(crate) fn still(&self, run: &Run, at: Instant) -> Still {
+    pub fn still(&self, run: &Run, at: Instant) -> Still {
         let part = self.run_at(run, at);
         let moment = part.checked_run.tape.cluster_at(at);
         let mut shown = self.describe(run, &moment, at, None);
@@ -328,7 +328,7 @@ impl Recording {
 }
 
 /// Returns the timers of the running nodes.
-pub(crate) fn timing_of(moment: &ClusterAt) -> raft_core::Timing {
+pub fn timing_of(moment: &ClusterAt) -> raft_core::Timing {
     let running = moment.nodes.iter().find_map(|(_, node)| node.as_ref());
     running.map(|node| node.core().config().timing).unwrap_or_default()
 }

@@ -11,20 +11,20 @@ use super::{CHECKED_ON_TAPE, Run};
 
 /// What a simulated world needs beside the states of the nodes.
 #[derive(Clone, Serialize, Deserialize)]
-pub(crate) struct Continuation {
+pub struct Continuation {
     pub(crate) at: Instant,
     pub(crate) frames: Vec<InFlightFrame>,
     /// `None` in branches of earlier versions, which dropped all that.
-    pub(crate) in_progress: Option<InProgress>,
+    pub in_progress: Option<InProgress>,
     /// The network of a scenario.
     pub(crate) links: Option<LinkSettings>,
     /// The faults that still last.
-    pub(crate) faults: Vec<SimulatedFault>,
+    pub faults: Vec<SimulatedFault>,
 }
 
 impl Continuation {
     /// Returns the world that continues a tape. It reports a call as new unless `known` returns its number for its client.
-    pub(crate) fn world(&self, tape: &Tape, seed: u64, known: impl Fn(u16) -> Option<CallNumber>) -> World<'static> {
+    pub fn world(&self, tape: &Tape, seed: u64, known: impl Fn(u16) -> Option<CallNumber>) -> World<'static> {
         let mut world = World::from_tape_after(tape, self.at, self.frames.clone(), seed, self.links, &self.faults);
         if let Some(work) = &self.in_progress {
             let done = world.take_over(work, known);
@@ -36,7 +36,7 @@ impl Continuation {
 
 impl Run {
     /// Returns the continuation from an instant of this run's own tape.
-    pub(crate) fn continuation(&self, at: Instant) -> Continuation {
+    pub fn continuation(&self, at: Instant) -> Continuation {
         self.continuation_with(at, self.checked_run.tape.frames_in_flight(at), Some(self.in_progress(at)))
     }
 

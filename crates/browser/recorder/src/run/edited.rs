@@ -47,7 +47,7 @@ impl EditedSteps {
 
 impl Run {
     /// Returns the first step at which an edit decides otherwise than Raft, here or in the runs before this one.
-    pub(crate) fn first_difference(&self) -> Option<FirstDifference> {
+    pub fn first_difference(&self) -> Option<FirstDifference> {
         let tape = &self.checked_run.tape;
         let (since, _) = tape.ablations.edited()?;
         let mut known = self.edited_steps.search.borrow_mut();

@@ -17,7 +17,7 @@ use crate::task::Yielder;
 const STEPS_A_PAUSE: usize = 500;
 
 /// The events of some sections, in order.
-pub(crate) struct EventStream {
+pub struct EventStream {
     sections: Vec<Section>,
     /// `Some` if the events include how each step changes its node.
     watch: Option<NodeWatch>,
@@ -56,7 +56,7 @@ impl EventStream {
     ///
     /// # Errors
     /// Stops at the first error of `handle` and returns it.
-    pub(crate) async fn replay(
+    pub async fn replay(
         self,
         yielder: &Yielder,
         mut handle: impl FnMut(&RunEvent) -> io::Result<()>,

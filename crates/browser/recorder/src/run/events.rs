@@ -28,7 +28,7 @@ impl Run {
     }
 
     /// Returns the events of all client calls, also those of a scenario, each with its client.
-    pub(crate) fn all_client_events(&self) -> impl Iterator<Item = (Instant, u16, ClientEvent)> {
+    pub fn all_client_events(&self) -> impl Iterator<Item = (Instant, u16, ClientEvent)> {
         let events = self.off_tape.iter().chain(self.scenario_calls.iter());
         events.filter_map(|(at, what)| what.client_event().map(|(client, event)| (at, client, event)))
     }
@@ -55,7 +55,7 @@ impl Run {
 }
 
 /// Returns the events of a history from an instant on. `lineage` has its runs, latest first, each with its last instant.
-pub(crate) fn events_since<'a>(lineage: impl Iterator<Item = (&'a Run, Instant)>, from: Instant) -> EventStream {
+pub fn events_since<'a>(lineage: impl Iterator<Item = (&'a Run, Instant)>, from: Instant) -> EventStream {
     let runs = lineage.filter(|(_, until)| *until >= from);
     let sections = runs.map(|(run, until)| {
         // A replay starts from the states after an instant.

@@ -88,7 +88,7 @@ impl Run {
     }
 
     /// Returns the most telling harm that an instant shows.
-    pub(crate) fn harm_at(&self, at: Instant) -> Option<Harm> {
+    pub fn harm_at(&self, at: Instant) -> Option<Harm> {
         let mut found = self.harms();
         found.retain(|(then, _)| *then <= at);
         found.first()?;
@@ -99,7 +99,7 @@ impl Run {
     }
 
     /// Returns what a story tells of the checks, in the order of the instants.
-    pub(crate) fn findings(&self) -> Vec<(Instant, Finding)> {
+    pub fn findings(&self) -> Vec<(Instant, Finding)> {
         let failures = self.shown_failures();
         // Lost data is no step of a node.
         let is_excused = self.checked_run.report().cause.is_some();

@@ -24,7 +24,7 @@ pub(crate) struct MadeRequest {
 impl Run {
     /// Returns everything that was unanswered at an instant of this run's own tape, except what waits in line on one
     /// side of a cut. That would reach all nodes.
-    pub(crate) fn in_progress(&self, at: Instant) -> InProgress {
+    pub fn in_progress(&self, at: Instant) -> InProgress {
         let earlier = self.linked.iter().flat_map(|linked| linked.calls_open_at(at)).cloned();
         let all = earlier.chain(self.open_calls(at).into_values().map(|(_, call)| call));
         let mut calls = BTreeMap::new();

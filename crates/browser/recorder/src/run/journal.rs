@@ -18,11 +18,11 @@ const STOPPED_CLICKS_MAX: Duration = Duration(100);
 
 /// To which action an act of a branch belongs. Files and links store it.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Mark {
+pub struct Mark {
     pub(crate) id: ActionId,
     pub(crate) author: Author,
     /// Whether the act only continues what the earlier run had begun.
-    pub(crate) is_inherited: bool,
+    pub is_inherited: bool,
     /// Whether it has changed nothing that a story tells, like the start of a running node.
     #[serde(skip)]
     is_idle: bool,
@@ -30,7 +30,7 @@ pub(crate) struct Mark {
 
 impl Mark {
     /// Returns the mark of an act that belongs to this action.
-    pub(crate) fn new(id: ActionId, author: Author) -> Mark {
+    pub fn new(id: ActionId, author: Author) -> Mark {
         Mark { id, author, is_inherited: false, is_idle: false }
     }
 
@@ -42,7 +42,7 @@ impl Mark {
 
 impl Run {
     /// Carries out the act of a script at the end of a branch. Files of earlier releases name no authors, but only a person calls at a cut.
-    pub(crate) fn act(&mut self, act: &UserAction) {
+    pub fn act(&mut self, act: &UserAction) {
         let is_at_cut = matches!(
             act,
             UserAction::Simulate(
@@ -53,7 +53,7 @@ impl Run {
     }
 
     /// Carries out an act at the end of a branch. Acts of one kind at one instant are one action.
-    pub(crate) fn act_as(&mut self, author: Author, act: &UserAction) {
+    pub fn act_as(&mut self, author: Author, act: &UserAction) {
         let Some(branch) = &self.branch else { return };
         let of_instant =
             branch.acts.iter().zip(&branch.marks).rev().take_while(|((at, _), _)| *at == branch.world.now());
@@ -70,7 +70,7 @@ impl Run {
     }
 
     /// Returns a new act in the form that keeps the order of the person's calls. A stored act must be replayed as it is.
-    pub(crate) fn in_turn(&self, act: &UserAction) -> UserAction {
+    pub fn in_turn(&self, act: &UserAction) -> UserAction {
         match &self.branch {
             Some(branch) => branch.world.in_turn(act),
             None => act.clone(),
@@ -79,7 +79,7 @@ impl Run {
 
     /// Carries out an act that has its mark already.
     #[deny(clippy::wildcard_enum_match_arm)]
-    pub(crate) fn act_with(&mut self, mut mark: Mark, act: &UserAction) {
+    pub fn act_with(&mut self, mut mark: Mark, act: &UserAction) {
         let Some(branch) = &mut self.branch else { return };
         let running = |id| branch.world.nodes().find(|node| node.view().id == id);
         mark.is_idle = match *act {

@@ -12,15 +12,15 @@ use super::Run;
 
 /// What a link says of one of its runs.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Linked {
+pub struct Linked {
     /// The beginning of the first episode. Earlier ones are not told.
-    pub(crate) from: Instant,
+    pub from: Instant,
     /// The last instant of the run, unless it is a branch.
-    pub(crate) until: Instant,
+    pub until: Instant,
     /// The change, if it is a what-if.
-    pub(crate) change: Option<Change>,
+    pub change: Option<Change>,
     /// What the sender's story knew at that beginning.
-    pub(crate) recall: Recall,
+    pub recall: Recall,
     /// All calls that are open at its first state. A branch continues them.
     pub(crate) open_calls: Vec<OpenCall>,
     /// The results of these calls. The checkers do not get them, because they lack the beginnings.

@@ -6,7 +6,7 @@ use super::Run;
 
 impl Run {
     /// Returns the settings of the simulated network, if the run is a scenario. The nodes themselves do not know them.
-    pub(crate) fn links(&self) -> Option<LinkSettings> {
+    pub fn links(&self) -> Option<LinkSettings> {
         let settings = &self.scenario.as_ref()?.settings;
         Some(LinkSettings { delay_us: settings.delay_us, jitter_us: settings.jitter_us, ..LinkSettings::PERFECT })
     }

@@ -25,7 +25,7 @@ const SCENARIO_RECORD_BYTES_MAX: usize = SCENARIO_BYTES_MAX / 4;
 
 impl Run {
     /// Runs a scenario, with the verdict of its simulated world.
-    pub(crate) async fn of_scenario(
+    pub async fn of_scenario(
         members: &[NodeId],
         id: RunId,
         name: String,
@@ -117,7 +117,7 @@ impl Run {
     }
 
     /// Reports whether it is a scenario whose single moves include calls of clients.
-    pub(crate) fn has_calls_in_moves(&self) -> bool {
+    pub fn has_calls_in_moves(&self) -> bool {
         let mut moves = self.scenario.iter().flat_map(|scenario| &scenario.moves);
         moves.any(|(_, next)| matches!(next, Move::Call(..)))
     }

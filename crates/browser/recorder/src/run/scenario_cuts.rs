@@ -72,7 +72,7 @@ impl ScenarioCuts {
     }
 
     /// Returns the instant at which the check of liveness has ended. The simulator then repairs everything.
-    pub(crate) fn repaired_at(&self) -> Option<Instant> {
+    pub fn repaired_at(&self) -> Option<Instant> {
         let (_, during) = self.healthy.as_ref()?;
         Some(during.end).filter(|end| *end != Instant::NEVER)
     }

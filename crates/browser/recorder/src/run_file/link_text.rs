@@ -15,7 +15,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::URL_SAFE, NO_PAD.w
 const END: char = 'E';
 
 /// Returns the bytes as characters of six bits each, with [`END`] after them.
-pub(crate) fn to_base64(bytes: &[u8]) -> String {
+pub fn to_base64(bytes: &[u8]) -> String {
     let mut base64 = BASE64.encode(bytes);
     base64.push(END);
     base64
@@ -24,7 +24,7 @@ pub(crate) fn to_base64(bytes: &[u8]) -> String {
 /// Returns the possible readings of a link, the most likely one first. The checksum of the file shows which one is right.
 ///
 /// They ignore line breaks and spaces in the link and everything that was put around it. `-` and `_` can also be written as `%2D` and `%5F`.
-pub(crate) fn from_base64(link: &str) -> Vec<Vec<u8>> {
+pub fn from_base64(link: &str) -> Vec<Vec<u8>> {
     // A link that went through two programs was escaped twice.
     let once = percent_decode_str(link).decode_utf8_lossy();
     let plain = percent_decode_str(&once).decode_utf8_lossy();

@@ -13,7 +13,7 @@ use crate::task::Yielder;
 ///
 /// # Errors
 /// The file would exceed the limits for opening it.
-pub(crate) async fn write_in_steps(saved: SavedRun, yielder: &Yielder, part: f64) -> Result<Vec<u8>, RunFileError> {
+pub async fn write_in_steps(saved: SavedRun, yielder: &Yielder, part: f64) -> Result<Vec<u8>, RunFileError> {
     write_sections(saved, Vec::new(), yielder, part).await
 }
 

@@ -2,9 +2,9 @@
 
 use std::assert_matches;
 
+use causes::{Claim, reasons};
 use page_protocol::{ConfirmableAction, ExportKind, Request, Shown, ToRecorder};
 use raft_core::{FollowReason, Instant, LogIndex, NodeId, Role, Standing};
-use recorder::why::{Claim, reasons};
 use sim::{Scenario, ScenarioOptions, World};
 use test_kit::page::{Page, files, live_run, status};
 use test_kit::runs::submit;

@@ -2,7 +2,7 @@
 
 use page_protocol::{Request, RunId, Shown};
 use raft_core::NodeId;
-use test_kit::page::{Page, notices, shown};
+use test_kit::page::{Page, fill, notices, shown};
 use trace::UserAction;
 
 /// Returns a page that shows the second of two nested branches: they start at 4 s and at 5 s.
@@ -60,15 +60,6 @@ fn refusal(page: &mut Page) -> Option<String> {
     let said = page.wants(Request::Undelete);
     let refusal = notices(&said).into_iter().find(|text| text.contains("the maximum is 32"));
     refusal.map(str::to_owned)
-}
-
-/// Starts branches until there are 32 runs. Returns the last one.
-pub(crate) fn fill(page: &mut Page, branches: u64) -> RunId {
-    let branches = (0..branches).map(|position| {
-        page.look_in(0, 1_000_000 + position);
-        page.act(UserAction::FireTimer(NodeId(1))).run
-    });
-    branches.last().unwrap()
 }
 
 #[test]

@@ -4,14 +4,9 @@ use std::collections::BTreeSet;
 
 use page_protocol::{ExportKind, Request, ViewRequest};
 use sim::{Scenario, run_observed};
-use test_kit::page::{Page, shown};
+use test_kit::page::{Page, catalogue, shown};
 use test_kit::runs::with_every_fault;
-use translation::{Catalogue, Translator};
-
-pub(crate) fn catalogue() -> Catalogue {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../www/texts/de/page.txt");
-    Catalogue::parse(&std::fs::read_to_string(path).unwrap()).unwrap()
-}
+use translation::Translator;
 
 #[test]
 fn every_event_of_runs_with_faults_is_translated() {

@@ -41,7 +41,7 @@ fn took(page: &mut Page, what: &str, message: ToRecorder) {
     for said in said {
         match said {
             FromRecorder::Link(base64) => made += &format!("{} characters ", base64.len()),
-            FromRecorder::Notice(text) => made += &text,
+            FromRecorder::Notice(text) | FromRecorder::LinkRefused(text) => made += &text,
             _ => {}
         }
     }

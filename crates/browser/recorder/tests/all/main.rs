@@ -1,15 +1,12 @@
 //! The integration tests of this crate, in one program: each further program would be linked with all dependencies again.
 
 mod alterations;
-mod assignment;
-mod decision;
 mod deleting;
 mod exports;
 mod gaps;
 mod german;
 mod idle_painting;
 mod in_progress;
-mod learning;
 mod line_uses;
 mod long;
 mod making_exports;
@@ -31,7 +28,3 @@ mod rules;
 mod run_files;
 mod segment_order;
 mod server_run;
-mod teaching;
-mod typed_logs;
-mod verdicts;
-mod why;

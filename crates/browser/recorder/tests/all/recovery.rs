@@ -8,15 +8,13 @@ use page_protocol::{ConfirmableAction, FromRecorder, Request, ToRecorder};
 use raft_core::Standing::{Outside, Voter};
 use raft_core::{NodeId, Role};
 use recorder::FileCommand;
-use test_kit::page::{Page, live_run, notices};
+use test_kit::page::{Page, catalogue, live_run, notices};
 use test_kit::runs::{members, submit};
 use trace::UserAction::{Crash, Start, Wipe};
 use translation::Translator;
 
-use crate::german::catalogue;
 use crate::members::{make, verdict};
-use crate::rollback::in_files;
-use crate::rollback::opened_elsewhere;
+use crate::rollback::{in_files, opened_elsewhere};
 
 /// Returns a cluster of three with a push that Node 3 has missed. Then these disks are wiped, and all nodes run again.
 fn after_wipes(wiped: &[u8]) -> Page {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use node::epoch_record::EpochRecord;
 use page_protocol::{
-    Bookmark, ConfirmableAction, ExportKind, LIVE, LearnRequest, Request, RunId, RunSummary, ToRecorder,
+    Bookmark, ConfirmableAction, ExportKind, LIVE, LearnRequest, LessonFile, Request, RunId, RunSummary, ToRecorder,
 };
 use raft_core::NodeId;
 use recorder::FileCommand;
@@ -254,7 +254,9 @@ fn the_runs_of_the_link_in_the_address_keep_their_names_and_notes() {
 fn a_note_in_a_lesson_on_a_full_page_comes_back() {
     let mut browser = Browser::new();
     browser.fill();
-    let open = LearnRequest::Open(crate::learning::file(""), Bookmark::default());
+    let text = include_str!("../../../../../www/texts/en/lessons/101-five-copies.txt").to_owned();
+    let file = LessonFile { name: "five-copies".to_owned(), text, ..LessonFile::default() };
+    let open = LearnRequest::Open(file, Bookmark::default());
     browser.send(ToRecorder::Learn(open));
     let note = browser.text();
     browser.wants(Request::Note(note));

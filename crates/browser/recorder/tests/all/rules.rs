@@ -1,9 +1,11 @@
 //! Runs without a rule of Raft: their label, their violation, and the same moves with all rules.
 
+use std::fmt::Debug;
+
 use netem::LinkSettings;
 use node::{Node, NodeConfig, NodeOutbox, codec};
 use page_protocol::{
-    Ablation, Answer, ConfirmableAction, ExportKind, FromRecorder, LIVE, Question, Request, RunId, RunSummary,
+    Ablation, Answer, ConfirmableAction, ExportKind, FromRecorder, LIVE, Query, Question, Request, RunId, RunSummary,
     ToRecorder,
 };
 use raft_core::{
@@ -11,13 +13,14 @@ use raft_core::{
 };
 use sim::{Move, World, ablations, file};
 use story::ToldRun;
-use story::requests::{EpisodeRequest, Pair, Passage};
+use story::requests::{Pair, Passage, ShownStory};
 use story::what_if::{Change, Ending};
 use test_kit::page::{Page, files, notices, scenario, shown};
 use test_kit::part;
 use test_kit::runs::{members, tape_with};
 use trace::UserAction;
 use trace::tape::{NodeSegment, TapeSegment};
+use what_if::messages::{Compare, ContinueWhatIf};
 
 const LABEL: &str = "ablated: without “store the vote on disk”";
 const FINDING: &str = "The rule “store the vote on disk” (Raft §5.2, figure 2) would have prevented this violation.";
@@ -41,8 +44,8 @@ fn settles(page: &mut Page) -> Vec<FromRecorder> {
 }
 
 /// Returns the recorder's answer to a request about episodes.
-fn ask(page: &mut Page, request: &EpisodeRequest) -> Vec<u8> {
-    let question = Question::Episode(codec::encode(request));
+fn ask(page: &mut Page, query: &(impl Query + Debug)) -> Vec<u8> {
+    let question = Question::from(query);
     page.receive(ToRecorder::Ask { number: 0, question });
     let answer = settles(page).into_iter().find_map(|message| match message {
         FromRecorder::Answer { answer, .. } => Some(answer),
@@ -56,13 +59,13 @@ fn ask(page: &mut Page, request: &EpisodeRequest) -> Vec<u8> {
 
 /// Returns the whole story of the shown run.
 fn whole(page: &mut Page) -> Passage {
-    let told: ToldRun = codec::decode(&ask(page, &EpisodeRequest::Story)).unwrap();
+    let told: ToldRun = codec::decode(&ask(page, &ShownStory)).unwrap();
     Passage::whole(told.run, &told.episodes, told.until).unwrap()
 }
 
 /// Presses *The same moves with the rule*, and returns the guarantee that the shown run violates. With the rule, all of them hold.
 fn violated_only_without(page: &mut Page) -> &'static str {
-    let (request, before) = (EpisodeRequest::Compare(whole(page), Change::AllRules), runs(page));
+    let (request, before) = (Compare(whole(page), Change::AllRules), runs(page));
     let Ending { real, other } = codec::decode::<Pair>(&ask(page, &request)).unwrap().ending;
     assert_eq!((other.is_judged, other.violation, other.harm), (true, None, None));
     assert_eq!(runs(page), before, "a comparison stores nothing");
@@ -74,7 +77,7 @@ pub(crate) fn with_all_rules(page: &mut Page, until: Instant) -> RunId {
     settles(page);
     let shown = |page: &Page| runs(page).iter().find(|run| run.is_shown).unwrap().id;
     let passage = Passage { run: shown(page), until, ..Passage::default() };
-    ask(page, &EpisodeRequest::Continue(passage, Change::AllRules));
+    ask(page, &ContinueWhatIf(passage, Change::AllRules));
     shown(page)
 }
 

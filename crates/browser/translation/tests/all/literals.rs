@@ -6,11 +6,17 @@ use std::path::{Path, PathBuf};
 use translation::Template;
 
 /// The files and folders in `crates` whose texts reach the page.
-const SHOWN: [&str; 28] = [
+const SHOWN: [&str; 34] = [
     "browser/translation/src/link/warnings.rs",
     "browser/translation/src/saved_page.rs",
     "browser/page-protocol/src",
+    "browser/causes/src",
+    "browser/model/src",
     "browser/page/src",
+    "browser/recorder-worker/src",
+    "browser/shell/src",
+    "browser/views/src",
+    "features",
     "browser/story/src",
     "browser/recorder/src",
     "browser/timeline/src",
@@ -53,16 +59,17 @@ const SHOWN_IN_VIEWER: [&str; 13] = [
     "own-raft/readers/src/problem.rs",
 ];
 /// Endings of the names of files and folders among them whose texts are for programs, scripts or the command line.
-const FOR_OTHERS: [&str; 21] = [
+const FOR_OTHERS: [&str; 22] = [
+    "/tests",
     "tests.rs",
     "own-raft/observed/src/published.rs",
     "browser/recorder/src/files/exports/raft_events.rs",
     "browser/recorder/src/any_run.rs",
-    "browser/page/src/state/why.rs",
-    "browser/recorder/src/why/topic.rs",
+    "browser/model/src/state/questions.rs",
+    "browser/causes/src/topic.rs",
     "script_api.rs",
     "script_values.rs",
-    "browser/page/src/model/scripts.rs",
+    "browser/model/src/scripts.rs",
     "server_run.rs",
     "svg.rs",
     "export",
@@ -77,7 +84,7 @@ const FOR_OTHERS: [&str; 21] = [
     "browser/lessons/src/draft.rs",
 ];
 /// A literal after one of these is for programmers or for the browser.
-const CODE_BEFORE: [&str; 29] = [
+const CODE_BEFORE: [&str; 30] = [
     "expect(",
     " el(",
     "[el(",
@@ -91,6 +98,7 @@ const CODE_BEFORE: [&str; 29] = [
     ".set(",
     ".get(",
     "alias =",
+    "NAME: &str =",
     "panic!(",
     "unreachable!(",
     "find(",

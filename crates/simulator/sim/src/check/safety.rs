@@ -18,9 +18,8 @@ mod starting_point;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use ftqueue::Command;
-use node::Replica;
 use node::protocol::NodeEvent;
-use node::{Node, WriteId};
+use node::{Node, Replica, WriteId};
 use raft_core::{Event, HardState, Instant, LogIndex, MembershipEvent, NodeId, Progress, RejoinEnd, Role, Term, View};
 
 use self::disks::{ExpectedDisk, PendingWrite, Unflushed};
@@ -302,7 +301,11 @@ impl Checker {
             );
         }
         if view.term == slot.term && slot.vote.is_some() && view.voted_for != slot.vote {
-            return self.violated(Guarantee::OneVoteATerm, Some(id), format!("{id} changed its vote in {}", view.term));
+            return self.violated(
+                Guarantee::OneVoteATerm,
+                Some(id),
+                format!("{id} does not keep its vote for the whole term"),
+            );
         }
         if view.commit_index > view.last_index() || view.last_applied > view.commit_index {
             return self.violated(

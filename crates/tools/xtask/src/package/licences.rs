@@ -34,7 +34,7 @@ pub(super) fn check(workspace: &Workspace) -> Result<()> {
     for (folder, target, features) in [
         ("cli", &*static_program::target(), &["--features", "evaluate,aws-lc"][..]),
         ("browser/page", WASM_TARGET, &["--features", "split"]),
-        ("browser/recorder", WASM_TARGET, &["--features", "split"]),
+        ("browser/recorder-worker", WASM_TARGET, &["--features", "split"]),
         ("own-raft/viewer", WASM_TARGET, &[]),
     ] {
         let mut deny = Command::new(&cargo_deny);

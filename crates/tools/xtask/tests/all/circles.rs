@@ -59,16 +59,6 @@ fn shortest_circle<'a>(start: &Path, steps: &'a [Step]) -> Option<Vec<&'a Step>>
     None
 }
 
-/// Returns the dependencies that go up. `layers` lists top-level modules from top to bottom; a module must not use one
-/// that comes before it in this list.
-pub(crate) fn upward_imports(modules: &Modules, layers: &[&str]) -> Vec<String> {
-    let layer = |path: &Path| layers.iter().position(|layer| path.first().is_some_and(|top| top == layer));
-    let mut dependencies = modules.dependencies();
-    dependencies
-        .retain(|dependency| layer(&dependency.from).zip(layer(&dependency.to)).is_some_and(|(from, to)| to < from));
-    dependencies.into_iter().map(|dependency| dependency.text).collect()
-}
-
 #[test]
 fn files_that_import_each_other_are_a_circle() {
     let modules = Modules::read([
@@ -119,17 +109,4 @@ fn code_that_is_only_compiled_for_tests_does_not_count() {
     let modules = Modules::read([("a.rs", for_tests), ("b.rs", "use crate::a::A;\npub struct B;")]);
     assert!(circles(&modules).is_empty());
     assert_eq!(crate::modules::Code::new(for_tests).lines, 1);
-}
-
-#[test]
-fn imports_that_go_up_the_layers_are_found() {
-    let modules = Modules::read([
-        ("lib.rs", "mod start;\nmod views;\nmod state;"),
-        ("start.rs", "use crate::{state::State, views::ring::Ring};"),
-        ("views/mod.rs", "pub mod ring;"),
-        ("views/ring.rs", "use crate::state::State;\npub struct Ring;"),
-        ("state.rs", "pub struct State(crate::views::ring::Ring);"),
-    ]);
-    let up = "state.rs:1: crate::views::ring::Ring is in views/ring.rs";
-    assert_eq!(upward_imports(&modules, &["start", "views", "state"]), [up]);
 }

@@ -6,13 +6,15 @@ use std::path::Path;
 
 use walkdir::WalkDir;
 
-use crate::circles::{circles, upward_imports};
+use crate::circles::circles;
 use crate::modules::{Code, Modules};
 
-/// The layers of the page, from top to bottom. A layer may only import from layers that come later in this list.
-const PAGE_LAYERS: [&str; 5] = ["start", "views", "shell", "model", "state"];
+/// The crates that put the kernel and the features together.
+const ASSEMBLIES: [&str; 2] = ["browser/page", "browser/recorder-worker"];
 /// The maximum number of lines of a source file, without its tests.
 const LINES_MAX: usize = 600;
+/// The same for a crate of the page.
+const CRATE_LINES_MAX: usize = 15_000;
 
 #[test]
 fn no_files_of_a_crate_import_each_other_in_a_circle() {
@@ -26,18 +28,26 @@ fn no_files_of_a_crate_import_each_other_in_a_circle() {
 }
 
 #[test]
-fn imports_never_go_up_the_layers_of_the_page() {
-    let sources = sources("browser/page");
-    let modules = modules(&sources);
-    for layer in PAGE_LAYERS {
-        assert!(modules.contains(&[layer.to_owned()]), "crates/browser/page/src has no {layer}");
+fn the_plain_values_of_the_page_import_nothing_of_its_state_machine() {
+    for (file, text) in sources("browser/model").iter().filter(|(file, _)| file.starts_with("state")) {
+        let mut imports = text.split("use crate::").skip(1);
+        assert!(imports.all(|import| import.starts_with("state::")), "{file} imports from the model");
     }
-    let up = upward_imports(&modules, &PAGE_LAYERS).join("\n");
-    assert!(
-        up.is_empty(),
-        "in crates/browser/page/src, imports must follow the order {}\n\n{up}",
-        PAGE_LAYERS.join(" -> ")
-    );
+}
+
+#[test]
+fn only_the_two_crates_that_put_the_page_together_import_a_feature() {
+    let all = crates();
+    let features = all.iter().filter_map(|name| name.strip_prefix("features/")).map(|name| name.replace('/', "-"));
+    let features: Vec<String> = features.collect();
+    let is_kernel = |name: &&String| name.starts_with("browser/") && !ASSEMBLIES.contains(&name.as_str());
+    for name in all.iter().filter(is_kernel) {
+        let manifest = fs::read_to_string(folder().join(name).join("Cargo.toml")).unwrap();
+        let tables = manifest.split("\n[").filter(|table| !table.lines().next().unwrap().contains("dev-dependencies"));
+        for key in tables.flat_map(str::lines).filter_map(|line| line.split(['.', ' ']).next()) {
+            assert!(!features.iter().any(|feature| feature == key), "crates/{name} imports the feature {key}");
+        }
+    }
 }
 
 #[test]
@@ -55,6 +65,15 @@ fn no_source_file_is_too_long() {
 }
 
 #[test]
+fn no_crate_of_the_page_is_too_large() {
+    for name in crates().iter().filter(|name| name.starts_with("browser/") || name.starts_with("features/")) {
+        let lines: usize = sources(name).values().map(|text| Code::new(text).lines).sum();
+        println!("crates/{name} has {lines} lines without its tests");
+        assert!(lines <= CRATE_LINES_MAX, "crates/{name} has {lines} lines without its tests");
+    }
+}
+
+#[test]
 fn nothing_of_the_manual_is_compiled_into_the_product() {
     for (file, text) in crates().iter().flat_map(|name| sources(name)) {
         let code = text.split("\nmod tests {").next().unwrap();
@@ -64,9 +83,9 @@ fn nothing_of_the_manual_is_compiled_into_the_product() {
 
 /// Returns the folders of all crates, as paths in `crates`.
 fn crates() -> Vec<String> {
-    let folders = WalkDir::new(folder()).max_depth(2).into_iter().map(|entry| entry.unwrap().into_path());
-    let crates = folders.filter(|path| path.join("Cargo.toml").exists());
-    crates.map(|path| path.strip_prefix(folder()).unwrap().display().to_string()).collect()
+    let folders = WalkDir::new(folder()).max_depth(3).into_iter().map(|entry| entry.unwrap().into_path());
+    let crates = folders.filter(|path| path.join("Cargo.toml").exists() && path.join("src").is_dir());
+    crates.map(|path| path.strip_prefix(folder()).unwrap().display().to_string().replace('\\', "/")).collect()
 }
 
 fn folder() -> &'static Path {

@@ -5,18 +5,18 @@ mod ring;
 
 use std::cell::OnceCell;
 
+use model::state::logs::commit::{CommitClaim, Copy, why};
+use model::state::logs::entry::{self, EntryClaim};
+use model::state::queue::no_queues::{NoQueues, no_queues};
+use model::state::ring::availability::{Condition, Outlook, availability, second_leader};
 use node::protocol::{MessageSummary, Status};
-use page::state::inside::election::{self, VoteClaim};
-use page::state::logs::commit::{CommitClaim, Copy, why};
-use page::state::logs::entry::{self, EntryClaim};
-use page::state::queue::no_queues::{NoQueues, no_queues};
-use page::state::ring::availability::{Condition, Outlook, availability, second_leader};
 use raft_core::{Configuration, Instant, Line, LogIndex, NodeId, Role, Rules, Term};
 use story::Shortage;
 use story::behind::behind;
 use story::cluster::{Cluster, EntryMark};
 use story::quorum::Tally;
 use test_kit::truth::voter_sets;
+use why::state::election::{self, VoteClaim};
 
 use super::findings::Findings;
 use super::ledger::{Circumstances, Ledger, State};

@@ -134,7 +134,7 @@ pub(super) fn judge(
     /// Each quorum needs a replay. The last commits of a run come after most of its faults.
     const COMMITS_MAX: usize = 6;
     let setting = ClockSetting { virtual_now: end, ..ClockSetting::starting_at(0.0) };
-    let mut recorder = Recorder::new(members.to_vec(), Clock::new(setting));
+    let mut recorder = Recorder::new(members.to_vec(), Clock::new(setting)).with_features(recorder_worker::features());
     for NodeSegment { node, boot, segment } in segments {
         recorder.recording.add_segment(node, boot, segment);
     }

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use ftqueue::Operation;
+use model::Model;
 use node::record::Step;
 use node::{Epoch, Node, NodeOutbox};
-use page::model::Model;
 use raft_core::{Duration, Instant, NodeId};
 use recorder::{Recording, RunPart, ScenarioCuts};
 use story::cluster::Cluster;

@@ -2,18 +2,19 @@
 
 use std::collections::BTreeSet;
 
+use model::state::rules::verdict::VerdictClaim;
+use model::state::stage::queue_items::queues;
 use node::codec::decode;
-use page::state::rules::verdict::VerdictClaim;
-use page::state::stage::queue_items::queues;
 use page_protocol::{DARES, Finding, Harm, LearnRequest, ToRecorder};
 use raft_core::{Instant, NodeId, Rule};
 use sim::ablations::KnownRun;
 use story::harm::missing_items;
-use story::requests::{EpisodeRequest as Ask, Pair, Passage};
+use story::requests::{Pair, Passage};
 use story::what_if::Change;
 use story::{Claim, Sentence, ToldRun};
 use trace::UserAction;
 use translation::{Catalogue, Translator};
+use what_if::messages::Compare;
 
 use super::{Screen, false_claims};
 use crate::dares::{dare, open, play};
@@ -230,7 +231,7 @@ fn an_item_comes_twice_only_after_the_second_answer_and_the_comparison_says_so()
     assert_eq!(harm, Harm::Twice { item: 42, pushed: 1 });
     let (won, told) = (dare(&tab), story(&mut tab));
     let passage = Passage::after(told.run, &told.episodes, won.began, won.stands_at).unwrap();
-    let pair: Pair = decode(&tab.ask(&Ask::Compare(passage, Change::With(rule)))).unwrap();
+    let pair: Pair = decode(&tab.ask(&Compare(passage, Change::With(rule)))).unwrap();
     assert_eq!(pair.ending.differences()[1], format!("Without it: {harm}"));
 }
 
@@ -264,12 +265,12 @@ fn a_stale_read_gets_its_sentence() {
 /// A branch from the violation must not forget it, and goes on to the harm.
 #[test]
 fn each_claim_is_true_in_a_run_without_each_rule_and_in_a_branch_from_its_end() {
-    let table = include_str!("../../../../recorder/src/searches/verdict/known_runs.txt");
+    let table = include_str!("../../../../../features/rules/src/work/known_runs.txt");
     let mut review = Review::new();
     let known = table.lines().filter_map(KnownRun::read).step_by(sweep::size(6, 1));
     let mut files = Vec::from_iter(known.map(|run| (run.rule, sim::file::write(&run.scenario()).unwrap())));
     for rule in [Rule::VoteKeptInTerm, Rule::RefuseStaleAppend, Rule::FullMajority] {
-        let verdict = recorder::verdict_without(rule, |_| true).unwrap();
+        let verdict = rules::work::verdict_without(rule, |_| true).unwrap();
         files.push((rule, sim::file::write(&verdict.finding().unwrap().scenario).unwrap()));
     }
     for (rule, bytes) in files {

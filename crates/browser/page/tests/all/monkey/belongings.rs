@@ -1,13 +1,15 @@
 //! The page destroys nothing that a person has: their cluster, what they have typed, and their room for runs.
 
+use model::player::PlayerCommand;
+use model::state::rules::Row;
+use model::{Command, Input};
 use node::batch::Batch;
 use node::protocol::FromNode;
-use page::model::given_logs::LogsCommand;
-use page::model::player::PlayerCommand;
-use page::model::searches::{Row, RulesCommand};
-use page::model::{Command, Input};
 use page_protocol::{Bookmark, ConfirmableAction, LIVE, LogsRun, Question, Request, RunId};
 use raft_core::{Instant, Line, NodeId, Rule, Rules};
+use rules::state::RulesCommand;
+use set_up::messages::RunLogs;
+use set_up::state::LogsCommand;
 use story::Tempo;
 use trace::UserAction;
 
@@ -92,7 +94,7 @@ fn typed_lines_survive_a_reload_also_with_mistakes_and_after_an_offered_edit() {
         }
         page.reload();
         for (line, text) in typed {
-            assert_eq!(page.model.searches().rules.draft.text(line), text);
+            assert_eq!(page.sheet().draft.text(line), text);
         }
     }
 }
@@ -102,15 +104,15 @@ fn a_link_replaces_no_typed_text_for_good() {
     let mut page = Page::calm(0, 1);
     page.send(RulesCommand::Type(Line::VotesNeeded, "voters".to_owned()));
     page.begin_rules(&[("edit", "copies_needed = 1")]);
-    let sheet = &page.model.searches().rules;
+    let sheet = &page.sheet();
     assert!(sheet.has_other_typed() && sheet.draft.changed().eq([Line::CopiesNeeded]));
     page.send(RulesCommand::RestoreTyped);
-    let sheet = &page.model.searches().rules;
+    let sheet = &page.sheet();
     assert!(!sheet.has_other_typed() && sheet.draft.changed().eq([Line::VotesNeeded]));
 
     page.send(LogsCommand::Type("1 2".to_owned()));
     page.send(LogsCommand::OpenLinked("3".to_owned()));
-    assert_eq!((&*page.model.logs_setup().text, &*page.site.typed_logs), ("3", "1 2"));
+    assert_eq!((&*page.logs_setup().text, &*page.site.typed_logs), ("3", "1 2"));
 }
 
 #[test]
@@ -128,7 +130,7 @@ fn each_typed_edit_comes_back_again_and_again() {
         }
         for _round in 0..2 {
             for link in (0..links).rev() {
-                let sheet = &page.model.searches().rules;
+                let sheet = &page.sheet();
                 assert_eq!(sheet.draft.text(Line::CopiesNeeded), format!("1 + {link}"));
                 assert!(sheet.has_other_typed());
                 page.send(RulesCommand::RestoreTyped);
@@ -136,7 +138,7 @@ fn each_typed_edit_comes_back_again_and_again() {
                     page.reload();
                 }
             }
-            assert!(page.model.searches().rules.draft.changed().eq([Line::VotesNeeded]));
+            assert!(page.sheet().draft.changed().eq([Line::VotesNeeded]));
             page.send(RulesCommand::RestoreTyped);
         }
     }
@@ -149,7 +151,7 @@ fn an_edit_that_was_changed_back_to_raft_is_not_kept() {
     page.begin_rules(&[("edit", "copies_needed = 1")]);
     page.send(RulesCommand::Type(Line::CopiesNeeded, Line::CopiesNeeded.body()));
     page.send(RulesCommand::RestoreTyped);
-    let sheet = &page.model.searches().rules;
+    let sheet = &page.sheet();
     assert!(!sheet.has_other_typed() && sheet.draft.changed().eq([Line::VotesNeeded]));
 }
 
@@ -162,9 +164,9 @@ fn undo_brings_replaced_logs_back_after_a_reload() {
         page.send(LogsCommand::Type("3 4".to_owned()));
         page.reload();
         page.send(LogsCommand::Begin { text: page.site.typed_logs.clone(), earlier: page.site.earlier_logs.clone() });
-        assert_eq!(page.model.logs_setup().text, "3 4");
+        assert_eq!(page.logs_setup().text, "3 4");
         page.send(LogsCommand::Undo);
-        assert_eq!(page.model.logs_setup().text, "1 2");
+        assert_eq!(page.logs_setup().text, "1 2");
     }
 }
 
@@ -173,7 +175,7 @@ fn find_out(page: &mut Page, body: &str) {
     page.send(RulesCommand::Type(Line::CopiesNeeded, body.to_owned()));
     page.send(RulesCommand::FindOut);
     page.wait_until(body, |page| {
-        let trial = page.model.searches().rules.trial.as_ref().unwrap();
+        let trial = page.sheet().trial.as_ref().unwrap();
         trial.is_shown(page.model.panel()) || notices(page).contains("cannot be opened")
     });
     assert!(!notices(page).contains("cannot be opened"), "{}", notices(page));
@@ -182,7 +184,7 @@ fn find_out(page: &mut Page, body: &str) {
 fn show_run_of_logs(page: &mut Page, wanted: LogsRun) -> RunId {
     let ticket = page.ticket();
     let before = page.model.shown_run();
-    page.send(Command::Ask(ticket, Question::RunLogs("1 2\n1 2\n1".to_owned(), wanted)));
+    page.send(Command::Ask(ticket, Question::from(&RunLogs("1 2\n1 2\n1".to_owned(), wanted))));
     page.wait_for_recorder();
     assert_ne!(page.model.shown_run(), before, "{:?}", page.replies[&ticket]);
     page.model.shown_run()

@@ -1,7 +1,7 @@
 //! Every call ends once, and the pushes that one person makes on one side of a cut keep their order.
 
 use ftqueue::{Operation, Write};
-use page::model::{Command, Reply};
+use model::{Command, Reply};
 use page_protocol::Answer;
 use raft_core::Instant;
 use story::Suggestion;

@@ -1,8 +1,8 @@
 //! Single visits to the real model, for what a monkey would hardly reach.
 
-use page::model::load::{LoadCommand, Plan};
-use page::model::player::PlayerCommand;
-use page::model::{Command, Reply, ScriptCall};
+use model::load::{LoadCommand, Plan};
+use model::player::PlayerCommand;
+use model::{Command, Reply, ScriptCall};
 use page_protocol::{LIVE, Request};
 use raft_core::{LogIndex, NodeId, Standing, Term};
 use story::{Claim, Tempo};

@@ -1,7 +1,7 @@
 //! The story of the live run tells what the recorder's checkers find in it.
 
-use page::model::Command;
-use page::model::player::PlayerCommand;
+use model::Command;
+use model::player::PlayerCommand;
 use page_protocol::{Finding, Harm};
 use raft_core::{Features, Rule};
 use story::{Claim, Sentence, Tempo};

@@ -1,8 +1,8 @@
 //! What the real model offers a newcomer: the heartbeat at rest, a dare, and the settings of one link.
 
-use page::model::player::PlayerCommand;
-use page::model::{Browser, Command, Input};
-use page::state::stage::halves::LinkChange;
+use model::player::PlayerCommand;
+use model::state::stage::halves::LinkChange;
+use model::{Browser, Command, Input};
 use page_protocol::LIVE;
 use raft_core::{Duration, NodeId};
 use story::{Suggestion, Tempo};

@@ -1,17 +1,17 @@
 //! What the monkey can do.
 
 use ftqueue::{Label, Operation, Write};
+use model::load::LoadCommand;
+use model::player::PlayerCommand;
+use model::state::inside::selection::SideTab;
+use model::{Command, ScriptCall};
 use node::protocol::{AdminRequest, WORKERS_MAX};
-use page::model::load::LoadCommand;
-use page::model::player::PlayerCommand;
-use page::model::searches::SearchCommand;
-use page::model::{Command, ScriptCall};
-use page::state::inside::selection::SideTab;
 use page_protocol::{ConfirmableAction, DARES, LIVE, LearnRequest, Request};
 use raft_core::{Change, Feature, Instant, NodeId, Standing};
 use story::cluster::Node;
 use story::{Episode, Place, Suggestion, Tempo};
 use trace::UserAction;
+use what_if::state::DecisionCommand;
 
 use super::progress::{Goal, State};
 use super::{Monkey, Seen};
@@ -230,16 +230,16 @@ impl Monkey {
                 of_shown_run
             }
             Move::BackOrForward => self.check_step_of_history().map(|()| None)?,
-            Move::Search if self.page.model.searches().decision.offered.all.is_empty() => {
+            Move::Search if self.page.decision().offered.all.is_empty() => {
                 self.page.send(Command::ShowTab(SideTab::WhatIf));
                 self.progress.goal
             }
             Move::Search => {
-                let outcome = self.page.model.searches().decision.offered.all.last()?.clone();
-                self.page.send(SearchCommand::FindDecision(outcome, 1));
+                let outcome = self.page.decision().offered.all.last()?.clone();
+                self.page.send(DecisionCommand::Find(outcome, 1));
                 let ms = self.dice().below(100);
                 self.page.wait(ms as f64);
-                self.page.send(SearchCommand::Cancel);
+                self.page.send(Command::CancelSearch);
                 self.page.wait_for_recorder();
                 // The search shows the instant of its outcome.
                 None
@@ -424,7 +424,7 @@ impl Monkey {
         if self.page.model.load().is_running() {
             self.page.send(Command::Load(LoadCommand::StartOrStop));
         }
-        self.page.send(SearchCommand::Cancel);
+        self.page.send(Command::CancelSearch);
         self.page.send(Command::CloseLesson);
         self.page.wait_for_recorder();
         self.page.send(PlayerCommand::ShowPresent);

@@ -1,7 +1,7 @@
 //! *Try it yourself*, from the command to a reload.
 
-use page::model::player::PlayerCommand;
-use page::model::{Command, Topic};
+use model::player::PlayerCommand;
+use model::{Command, Topic};
 use page_protocol::{ChangeOfRaft, DareView};
 use raft_core::{NodeId, Rule};
 use trace::UserAction;

@@ -2,6 +2,7 @@
 //!
 //! This is a second shell. Like the first, it carries out effects and decides nothing.
 
+mod features;
 mod history;
 mod later_effects;
 mod searchers;
@@ -9,17 +10,17 @@ mod searchers;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
+use model::state::folds::Unfolded;
+use model::state::queue::results::ResultLine;
+use model::{Browser, Command, Effect, Home, Input, LaterInput, Model, Opening, Reply, Ticket};
 use node::batch::Batch;
 use node::clock::Clock;
 use node::protocol::{Boot, FromNode, ToNode};
 use node::record::Durability;
-use page::model::searches::RulesCommand;
-use page::model::{Browser, Command, Effect, Home, Input, LaterInput, Model, Opening, Reply, Ticket};
-use page::state::folds::Unfolded;
-use page::state::queue::results::ResultLine;
 use page_protocol::{FromRecorder, Request, ToRecorder};
 use raft_core::{Instant, NodeId, Rule, Rules};
 use recorder::Recorder;
+use rules::state::RulesCommand;
 use trace::ClientEvent;
 
 use self::history::History;
@@ -169,7 +170,7 @@ impl Page {
             page.frame(50.0);
         }
         page.model.load_later_parts(|sentence| sentence.claim.to_string());
-        page.model.load_question_parts();
+        page.model.load_features(::page::features::states());
         page.send(Command::StartRecorder);
         page.begin_rules(&[]);
         page
@@ -489,7 +490,7 @@ impl Page {
     }
 
     fn begin_recording(&mut self, clock: Clock) {
-        let mut recorder = Recorder::new(self.model.members(), clock);
+        let mut recorder = Recorder::new(self.model.members(), clock).with_features(recorder_worker::features());
         let recording = &mut recorder.recording;
         recording.set_founders(self.model.founders() as u8);
         recording.work_in_steps();

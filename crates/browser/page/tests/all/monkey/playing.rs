@@ -1,8 +1,8 @@
 //! The player by the clock, in challenges, in a what-if, and under quick clicks.
 
 use lessons::Lesson;
-use page::model::Command;
-use page::model::player::PlayerCommand;
+use model::Command;
+use model::player::PlayerCommand;
 use page_protocol::{Bookmark, LessonView, Request};
 use raft_core::{NodeId, Role};
 use story::Tempo;

@@ -1,8 +1,8 @@
 //! The player never sticks: unless it waits for the person, something moves, and it arrives where a control leads.
 
-use page::model::Model;
-use page::model::player::PlayerCommand;
-use page::state::stage::pace::Pacer;
+use model::Model;
+use model::player::PlayerCommand;
+use model::state::stage::pace::Pacer;
 use page_protocol::{LIVE, RunId};
 use raft_core::Instant;
 use story::{Episode, Place, Sentence, Tempo};

@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
+use model::player::PlayerCommand;
+use model::state::settings::Settings;
+use model::{Command, LinkKind, Model, Topic};
 use node::{Epoch, codec};
-use page::model::player::PlayerCommand;
-use page::model::why::WhyCommand;
-use page::model::{Command, LinkKind, Model, Topic};
-use page::state::settings::Settings;
 use page_protocol::{ExportKind, LIVE, Request, ToRecorder};
 use raft_core::{Features, Instant};
-use story::cards::WhyCard;
+use share::messages::LinkToPassage;
 use story::journal::{Author, just_before};
-use story::requests::{EpisodeRequest, Link, Passage};
+use story::requests::{Link, Passage};
 use story::{Episode, Place, Tempo, headline};
+use why::messages::WhyCard;
+use why::state::WhyCommand;
 
 use super::page::Page;
 use super::progress::{Progress, State};
@@ -241,8 +242,8 @@ impl Monkey {
             return None;
         }
         self.page.send(WhyCommand::AskAboutSentence);
-        self.page.wait_until("the answer", |page| !page.model.why().unwrap().is_waiting);
-        let answer = Arc::clone(&self.page.model.why().unwrap().answer);
+        self.page.wait_until("the answer", |page| !page.why().unwrap().is_waiting);
+        let answer = Arc::clone(&self.page.why().unwrap().answer);
         assert_eq!(answer.sentence.as_ref(), Some(&sentence));
         assert!(answer.refusal.is_empty() || answer.refusal.starts_with("No node has decided"), "{answer:?}");
         let (rules, explanation) = (answer.rules.clone(), answer.explanation.clone());
@@ -261,12 +262,12 @@ impl Monkey {
     /// The visit of a cause keeps the answer, and closing it leads back to the instant of the question.
     fn check_return_from_cause(&mut self, position: usize) {
         let place = |page: &Page| (page.model.shown_run(), page.model.shown_at());
-        let (before, answer) = (place(&self.page), Arc::clone(&self.page.model.why().unwrap().answer));
+        let (before, answer) = (place(&self.page), Arc::clone(&self.page.why().unwrap().answer));
         self.page.send(WhyCommand::Visit(position));
         self.page.wait_for_recorder();
-        let why = self.page.model.why().unwrap();
+        let why = self.page.why().unwrap();
         assert_eq!((why.visited, why.is_waiting, &why.answer), (Some(position), false, &answer));
-        self.page.send(Command::CloseWhy { returns: true });
+        self.page.send(Command::Uncover { returns: true });
         self.page.wait_until("the instant of the question", |page| place(page) == before);
         assert!(self.page.model.lit_message().is_none());
         self.seen.insert(Seen::ReturnFromCause);
@@ -333,7 +334,7 @@ impl Monkey {
         };
         let (began, count) = (all[position].began, all[position].sentences.len());
         let passage = Passage::of(LIVE, &all, (position, position), self.page.model.now()).unwrap();
-        let link = self.page.ask_about_episodes(&EpisodeRequest::Link(passage, None));
+        let link = self.page.ask_about_episodes(&LinkToPassage(passage));
         let link = codec::decode::<Option<Link>>(&link).unwrap().unwrap();
         self.page.send(Request::Export(ExportKind::File));
         self.page.wait_until("the file", |page| !page.downloads.is_empty());

@@ -5,9 +5,9 @@
 
 use std::panic::AssertUnwindSafe;
 
-use page::model::Command;
-use page::model::player::PlayerCommand;
-use page::state::stage::halves::LinkChange;
+use model::Command;
+use model::player::PlayerCommand;
+use model::state::stage::halves::LinkChange;
 use page_protocol::{DARES, Finding, LIVE};
 use raft_core::{Duration, Feature, Features, Instant, NodeId, Rule, Rules};
 use story::{Claim, Place, Tempo};

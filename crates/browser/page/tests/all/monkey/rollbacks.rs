@@ -1,11 +1,12 @@
 //! After rollbacks, the story has the past of the live run and all its endings, and a file tells the same.
 
+use model::player::PlayerCommand;
+use model::{Command, LinkKind};
 use node::codec;
-use page::model::player::PlayerCommand;
-use page::model::{Command, LinkKind};
 use page_protocol::{ConfirmableAction, ExportKind, LIVE, Request, ToRecorder};
 use raft_core::{Instant, NodeId, Standing};
-use story::requests::{EpisodeRequest, Link, Passage};
+use share::messages::LinkToPassage;
+use story::requests::{Link, Passage};
 use story::{Claim, Episode, Story, Tempo};
 use trace::UserAction;
 
@@ -48,7 +49,7 @@ pub(super) fn story_of_file(page: &mut Page) -> Vec<String> {
 pub(super) fn check_link(page: &mut Page, (first, last): (usize, usize), seed: u64) {
     let all = page.model.live_story().episodes().to_vec();
     let passage = Passage::of(LIVE, &all, (first, last), page.model.now()).unwrap();
-    let link: Option<Link> = codec::decode(&page.ask_about_episodes(&EpisodeRequest::Link(passage, None))).unwrap();
+    let link: Option<Link> = codec::decode(&page.ask_about_episodes(&LinkToPassage(passage))).unwrap();
     let link = link.unwrap();
     let text = link.fragment.split_once('=').unwrap().1.to_owned();
     let reader = reader(Command::OpenLink(LinkKind::Episode, text));

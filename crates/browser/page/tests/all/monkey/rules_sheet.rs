@@ -1,19 +1,21 @@
 //! The sheet *Rules*: from a typed line to its verdict and its run.
 
-use page::model::Command;
-use page::model::player::PlayerCommand;
-use page::model::searches::{Row, RulesCommand, SearchCommand};
-use page::state::inside::selection::SideTab;
-use page::state::panel::is_own_name;
-use page::state::rules::trial::{Search, Trial};
-use page_protocol::{ChangeOfRaft, LIVE, Request, UsesRequest, VerdictKind, VerdictReport};
+use model::Command;
+use model::player::PlayerCommand;
+use model::state::inside::selection::SideTab;
+use model::state::panel::is_own_name;
+use model::state::rules::Row;
+use page_protocol::{ChangeOfRaft, LIVE, Request, UsesRequest};
 use raft_core::{Line, Rule};
+use rules::messages::{VerdictKind, VerdictReport};
+use rules::state::RulesCommand;
+use rules::state::trial::{Search, Trial};
 use story::Tempo;
 
 use super::page::Page;
 
 fn trial(page: &Page) -> &Trial {
-    page.model.searches().rules.trial.as_ref().unwrap()
+    page.sheet().trial.as_ref().unwrap()
 }
 
 fn change(page: &mut Page, line: Line, body: &str) {
@@ -60,7 +62,7 @@ fn a_stall_is_shown_while_the_search_for_harm_goes_on_and_stays_after_a_stop() {
     wait_for_run(&mut page);
     let said = |page: &Page| (trial(page).headline(), trial(page).comparison(), page.searchers.len());
     assert_eq!(said(&page), ("Stuck.", "Harm may still be found.", 1));
-    page.send(SearchCommand::Cancel);
+    page.send(Command::CancelSearch);
     assert_eq!(said(&page), ("Stuck.", "You expected harm.", 0));
     assert_eq!(trial(&page).status(), "The search for harm was stopped.");
 }
@@ -68,7 +70,7 @@ fn a_stall_is_shown_while_the_search_for_harm_goes_on_and_stays_after_a_stop() {
 #[test]
 fn harm_replaces_a_stall_on_the_stage_however_late_the_recorder_opens_that() {
     let edit = ChangeOfRaft::Edits(trace::edits::parse("is_up_to_date = their_index >= our_index").unwrap());
-    let harm = recorder::judge_change(&edit, |_| true).unwrap();
+    let harm = rules::work::judge_change(&edit, |_| true).unwrap();
     for (recorder_ms, watched_ms) in [(0, 0.0), (0, 500.0), (300, 0.0), (300, 2_000.0)] {
         let mut page = Page::calm(0, 3);
         page.delays.recorder_ms = recorder_ms;
@@ -90,11 +92,11 @@ fn a_mistake_or_no_change_starts_no_search() {
     let mut page = Page::calm(0, 1);
     change(&mut page, Line::VotesNeeded, "(voters / 2) + 1");
     page.send(RulesCommand::FindOut);
-    assert!(page.model.searches().rules.refusal.contains("still Raft"));
+    assert!(page.sheet().refusal.contains("still Raft"));
     change(&mut page, Line::MayCommit, "term");
     change(&mut page, Line::VotesNeeded, "1");
     page.send(RulesCommand::FindOut);
-    let sheet = &page.model.searches().rules;
+    let sheet = &page.sheet();
     assert_eq!(sheet.row, Some(Row::Line(Line::MayCommit)));
     assert!(sheet.trial.is_none() && !sheet.refusal.is_empty() && page.searchers.is_empty());
 }
@@ -131,7 +133,7 @@ fn the_text_of_a_change_leads_another_page_to_the_same_search() {
         let mut reader = Page::calm(1, 1);
         reader.begin_rules(&[("verdict", &trial(&sender).change_text())]);
         assert_eq!((&trial(&reader).change, reader.searchers.len()), (&changed, 1));
-        assert!(reader.model.searches().rules.shows_trial && reader.model.side_tab() == SideTab::Rules);
+        assert!(reader.sheet().shows_trial && reader.model.side_tab() == SideTab::Rules);
     }
 }
 
@@ -159,7 +161,7 @@ fn no_order_of_clicks_leaves_a_worker_without_its_search_or_an_edit_in_the_live_
                 2 | 3 => RulesCommand::FindOut.into(),
                 4 => RulesCommand::PlayRun.into(),
                 5 => RulesCommand::ShowTrial.into(),
-                6 => SearchCommand::Cancel.into(),
+                6 => Command::CancelSearch,
                 7 => Command::OpenRules(None),
                 8 => PlayerCommand::ShowPresent.into(),
                 _ => Command::Push,
@@ -167,7 +169,7 @@ fn no_order_of_clicks_leaves_a_worker_without_its_search_or_an_edit_in_the_live_
             page.send(command);
             let ms = page.dice.below(300);
             page.wait(ms as f64);
-            let trial = page.model.searches().rules.trial.as_ref();
+            let trial = page.sheet().trial.as_ref();
             let runs = trial.is_some_and(|it| matches!(it.search, Search::Runs(_)));
             assert_eq!(page.searchers.len(), usize::from(runs), "seed {seed}");
             let runs = &page.model.panel().runs;

@@ -1,18 +1,21 @@
 //! Single visits to the parts beside the stage: the searches, *Set up logs*, the lesson editor, and the notice about storage.
 
+use learn::state::editor::EditorCommand;
+use model::player::PlayerCommand;
+use model::state::inside::selection::SideTab;
+use model::state::rules::Row;
+use model::{Command, Input, };
 use node::batch::Batch;
 use node::protocol::FromNode;
-use page::model::editor::EditorCommand;
-use page::model::given_logs::LogsCommand;
-use page::model::player::PlayerCommand;
-use page::model::searches::{Row, RulesCommand, SearchCommand};
-use page::model::{Command, Input, LaterInput};
-use page::state::given_logs::LogEdit;
-use page::state::inside::selection::SideTab;
-use page::state::rules::trial::Search;
 use page_protocol::{LIVE, LogCell, LogsRun, Question};
 use raft_core::{NodeId, Rule};
+use rules::state::RulesCommand;
+use rules::state::trial::Search;
+use set_up::messages::RunLogs;
+use set_up::state::LogsCommand;
+use set_up::state::edit::LogEdit;
 use story::Tempo;
+use what_if::state::DecisionCommand;
 
 use super::page::Page;
 
@@ -32,35 +35,35 @@ fn each_search_ends_the_one_before_and_leaves_no_worker() {
         let mut page = after_an_election(seed);
         page.delays.recorder_ms = 100;
         page.send(Command::ShowTab(SideTab::WhatIf));
-        page.wait_until("an outcome", |page| !page.model.searches().decision.offered.all.is_empty());
-        let outcome = page.model.searches().decision.offered.all[0].clone();
+        page.wait_until("an outcome", |page| !page.decision().offered.all.is_empty());
+        let outcome = page.decision().offered.all[0].clone();
         let is_judging = |page: &Page| {
-            let trial = page.model.searches().rules.trial.as_ref();
+            let trial = page.sheet().trial.as_ref();
             trial.is_some_and(|trial| matches!(trial.search, Search::Runs(_)))
         };
         for _ in 0..12 {
             match page.dice.below(4) {
-                0 => page.send(SearchCommand::FindDecision(outcome.clone(), 1)),
-                1 => page.send(SearchCommand::ClearDecision),
-                2 => page.send(SearchCommand::Cancel),
+                0 => page.send(DecisionCommand::Find(outcome.clone(), 1)),
+                1 => page.send(DecisionCommand::Clear),
+                2 => page.send(Command::CancelSearch),
                 _ => {
                     page.send(RulesCommand::Unfold(Some(Row::Switch(Rule::VoteOnce))));
                     page.send(RulesCommand::FindOut);
-                    assert!(is_judging(&page) && !page.model.searches().finds_decision(), "seed {seed}");
+                    assert!(is_judging(&page) && !page.decision().is_running, "seed {seed}");
                     page.send(Command::ShowTab(SideTab::WhatIf));
-                    page.send(SearchCommand::FindDecision(outcome.clone(), 1));
+                    page.send(DecisionCommand::Find(outcome.clone(), 1));
                 }
             }
             let ms = page.dice.below(300);
             page.wait(ms as f64);
             assert!(!is_judging(&page), "seed {seed}");
-            assert!(page.searchers.is_empty() || page.model.searches().finds_decision(), "seed {seed}");
+            assert!(page.searchers.is_empty() || page.decision().is_running, "seed {seed}");
         }
-        page.send(SearchCommand::FindDecision(outcome, 1));
-        page.wait_until("a result of the search", |page| page.model.searches().decision.report.tried > 0);
-        page.send(SearchCommand::Cancel);
+        page.send(DecisionCommand::Find(outcome, 1));
+        page.wait_until("a result of the search", |page| page.decision().report.tried > 0);
+        page.send(Command::CancelSearch);
         assert!(page.searchers.is_empty());
-        let trial = page.model.searches().rules.trial.as_ref();
+        let trial = page.sheet().trial.as_ref();
         assert!(trial.is_none_or(|trial| trial.search == Search::Stopped), "seed {seed}");
     }
 }
@@ -70,7 +73,7 @@ fn quick_clicks_on_given_logs_build_on_each_other_and_can_be_undone() {
     let mut page = Page::calm(0, 1);
     page.delays.recorder_ms = 100;
     let lengths = |page: &Page| {
-        let nodes = &page.model.logs_setup().report.as_ref().unwrap().given.nodes;
+        let nodes = &page.logs_setup().report.as_ref().unwrap().given.nodes;
         Vec::from_iter(nodes.iter().map(|node| node.log.len()))
     };
     page.send(LogsCommand::Begin { text: "S1: 1\nS2: 1\nS3: 1".to_owned(), earlier: Vec::new() });
@@ -83,11 +86,11 @@ fn quick_clicks_on_given_logs_build_on_each_other_and_can_be_undone() {
     assert_eq!(lengths(&page), [4, 1, 1]);
     page.send(LogsCommand::Replace("S1: one".to_owned()));
     page.wait(500.0);
-    assert_ne!(page.model.logs_setup().refusal, "");
+    assert_ne!(page.logs_setup().refusal, "");
     assert_eq!(lengths(&page), [4, 1, 1]);
     (0..2).for_each(|_| page.send(LogsCommand::Undo));
     page.wait(500.0);
-    assert_eq!((lengths(&page), &page.model.logs_setup().refusal[..]), (vec![3, 1, 1], ""));
+    assert_eq!((lengths(&page), &page.logs_setup().refusal[..]), (vec![3, 1, 1], ""));
 }
 
 #[test]
@@ -96,7 +99,7 @@ fn the_runs_of_given_logs_and_their_branches_have_the_typed_names_and_the_live_r
     page.send(Command::SetTempo(Tempo::Full));
     for wanted in [LogsRun::History, LogsRun::Overwrite(entry), LogsRun::Commit(entry), LogsRun::Start(None)] {
         let (ticket, text) = (page.ticket(), "Alice: 1 2; <i>: 1 crashed; (c) 1 3".to_owned());
-        page.send(Command::AskAboutShown(ticket, Question::RunLogs(text, wanted)));
+        page.send(Command::AskAboutShown(ticket, Question::from(&RunLogs(text, wanted))));
         page.wait_until("the run", |page| page.model.shown_run() != LIVE);
         let run = page.model.shown_run();
         assert_eq!(page.model.given_names(), ["Alice", "<i>", "(c)"]);
@@ -118,23 +121,23 @@ fn a_step_that_is_half_written_survives_a_reload_and_can_be_saved_and_undone() {
     page.wait_for_recorder();
     page.send(EditorCommand::AddStep);
     page.wait_until("the form and its run", |page| {
-        (page.model.editor().form.as_ref()).is_some_and(|form| form.run.is_some())
+        (page.editor().form.as_ref()).is_some_and(|form| form.run.is_some())
     });
     page.send(EditorCommand::SaveForm);
-    assert_eq!(page.model.editor().refusal, "Give the step a title.");
-    let mut step = page.model.editor().form.clone().unwrap().step;
+    assert_eq!(page.editor().refusal, "Give the step a title.");
+    let mut step = page.editor().form.clone().unwrap().step;
     "A new leader".clone_into(&mut step.title);
     "It has won.".clone_into(&mut step.caption);
     page.send(EditorCommand::FillForm(Box::new(step.clone())));
 
     page.reload();
-    page.run_task([Input::Later(LaterInput::StoredDraft(page.site.draft.clone()))]);
+    page.send(EditorCommand::ReadStored(page.site.draft.clone()));
     page.send(EditorCommand::SaveForm);
-    page.wait_until("the saved step", |page| page.model.editor().form.is_none());
-    assert_eq!(page.model.editor().draft.steps[0].title, step.title);
+    page.wait_until("the saved step", |page| page.editor().form.is_none());
+    assert_eq!(page.editor().draft.steps[0].title, step.title);
     page.send(EditorCommand::SetTitle("Votes".to_owned()));
     page.send(EditorCommand::Undo);
-    let draft = &page.model.editor().draft;
+    let draft = &page.editor().draft;
     assert_eq!((&draft.title[..], draft.steps.len()), ("Votes", 0));
 }
 

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::sync::LazyLock;
 
+use learn::state::progress;
+use model::state::settings::Settings;
 use node::disk::{MemoryLog, RawFile, Refusal};
 use node::epoch_record::{EpochRecord, directory_of};
-use page::state::learn::progress;
-use page::state::settings::Settings;
 use page_protocol::{Bookmark, LessonFile};
 use raft_core::NodeId;
 use recorder::{FileCommand, Recorder, carry_over};

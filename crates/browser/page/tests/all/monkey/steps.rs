@@ -1,11 +1,11 @@
 //! What a patient person does with a page.
 
-use node::codec;
-use page::model::player::PlayerCommand;
-use page::model::{Browser, Command, Model, Reply};
-use page_protocol::{Answer, Question};
+use std::fmt::Debug;
+
+use model::player::PlayerCommand;
+use model::{Browser, Command, Model, Reply};
+use page_protocol::{Answer, Query, Question};
 use story::journal::Author;
-use story::requests::EpisodeRequest;
 use story::{Episode, Place};
 
 use super::page::{Delays, Page};
@@ -67,8 +67,8 @@ impl Page {
     }
 
     #[track_caller]
-    pub(super) fn ask_about_episodes(&mut self, request: &EpisodeRequest) -> Vec<u8> {
-        self.ask(Question::Episode(codec::encode(request))).unwrap()
+    pub(super) fn ask_about_episodes(&mut self, query: &(impl Query + Debug)) -> Vec<u8> {
+        self.ask(Question::from(query)).unwrap()
     }
 
     /// Clicks a sentence of the shown story, and waits until the stage shows its instant.

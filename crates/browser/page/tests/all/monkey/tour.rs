@@ -1,8 +1,8 @@
 //! Makes each move once in the present and once in a branch. A few random visits would leave the rare moves out.
 
-use page::model::Command;
-use page::model::load::LoadCommand;
-use page::model::player::PlayerCommand;
+use model::Command;
+use model::load::LoadCommand;
+use model::player::PlayerCommand;
 use page_protocol::LIVE;
 use raft_core::NodeId;
 use story::Tempo;

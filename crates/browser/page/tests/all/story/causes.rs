@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use page::state::stage::live_story::StoryInput;
+use model::state::stage::live_story::StoryInput;
 use raft_core::{Duration, Feature, Features, NodeId, Timing};
 use story::journal::{ActionId, Author, JournalAction, Record};
 use story::{Claim, Episode, Headline, Suggestion, ToldAct, headline};

@@ -1,9 +1,9 @@
 //! Calls on the two sides of a cut.
 
 use ftqueue::Label;
+use model::state::stage::live_story::StoryInput;
+use model::state::stage::queue_items::coming_queue;
 use node::protocol::NodeEvent;
-use page::state::stage::live_story::StoryInput;
-use page::state::stage::queue_items::coming_queue;
 use raft_core::{Duration, Instant, NodeId};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;

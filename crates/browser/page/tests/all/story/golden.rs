@@ -8,8 +8,8 @@ use std::fmt::Write as _;
 
 use ftqueue::{Label, Operation, QueueId, Write};
 use goldenscript::{Argument, Block, Command, Context, Runner};
+use model::state::stage::halves::near_side;
 use node::protocol::AdminRequest;
-use page::state::stage::halves::near_side;
 use raft_core::{Change, Duration, Feature, Features, NodeId, Standing, Timing};
 use sim::{FaultKinds, Scenario, ScenarioOptions, Settings};
 use story::diagnosis::best_log;
@@ -99,7 +99,7 @@ pub(super) fn follow(stage: &mut Stage, suggestion: &Suggestion) {
         Suggestion::Transfer(id) => vec![ToldAct::Admin(AdminRequest::TransferLeadership(Some(id)))],
         Suggestion::Wipe(id) => vec![ToldAct::Wipe(id)],
         Suggestion::LengthenTimers(round_trip_ms) => {
-            let mut settings = page::state::settings::Settings::default();
+            let mut settings = model::state::settings::Settings::default();
             settings.fit_timers(round_trip_ms);
             stage.set_timing(settings.timing());
             let first = best_log(&stage.cluster).map(ToldAct::FireTimer);

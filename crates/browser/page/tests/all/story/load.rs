@@ -1,6 +1,6 @@
 //! Routine under a load does not push the person's episodes out of the story or a link.
 
-use page::state::stage::live_story::StoryInput;
+use model::state::stage::live_story::StoryInput;
 use raft_core::{Duration, Instant, NodeId};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;

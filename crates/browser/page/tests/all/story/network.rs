@@ -1,6 +1,6 @@
 //! The story of a network that a person makes slow.
 
-use page::state::settings::Settings;
+use model::state::settings::Settings;
 use raft_core::{Duration, Features, Instant};
 use sim::{Fault, FaultSpec};
 use story::{Claim, Headline, Suggestion, ToldAct, headline};

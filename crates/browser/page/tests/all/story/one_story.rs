@@ -2,22 +2,24 @@
 //! `VISIT_SEEDS=200..1000` tries other seeds.
 
 use ftqueue::{Label, Operation, QueueId, Write};
+use model::state::settings::Settings;
+use model::state::stage::live_story::StoryInput;
+use model::state::stage::queue_items::shown_queue;
 use node::codec::decode;
-use page::state::settings::Settings;
-use page::state::stage::live_story::StoryInput;
-use page::state::stage::queue_items::shown_queue;
 use page_protocol::{LIVE, RunId, ToRecorder};
 use raft_core::{Duration, Feature, Features, Instant};
 use rand::SeedableRng;
 use rand::rngs::ChaCha8Rng;
+use share::messages::Stills;
 use sim::Scenario;
 use story::cluster::Cluster;
 use story::journal::{Author, QueueName, Record};
-use story::requests::{EpisodeRequest, Offer, Passage, Still};
+use story::requests::{Passage, Still};
 use story::what_if::Kind;
 use story::{Episode, Setting, ToldAct, headline};
 use trace::UserAction;
 use trace::tape::NodeSegment;
+use what_if::messages::{FindOffer, Offer};
 
 use super::golden::calm;
 use super::slow_motion::REST;
@@ -96,8 +98,7 @@ fn screens(stage: &Stage, tab: &mut Tab, run: RunId, episodes: &[Episode]) -> Ve
             // These come from a recorder, and the stage has none.
             .filter(|(_, told)| !matches!(told.claim, story::Claim::Found(_)))
     };
-    let stills: Vec<Still> =
-        decode(&tab.ask(&EpisodeRequest::Stills(run, sentences().map(|(_, told)| told.at).collect()))).unwrap();
+    let stills: Vec<Still> = decode(&tab.ask(&Stills(run, sentences().map(|(_, told)| told.at).collect()))).unwrap();
     let screen = |((episode, told), still): ((&Episode, &story::Sentence), Still)| {
         let cluster = still.cluster();
         let nodes = cluster.members_only().map(|node| {
@@ -228,8 +229,7 @@ fn visit(seed: u64) -> (Vec<usize>, bool) {
     let position = 1 + dice.below(count as u64 - 1) as usize;
     let passage = Passage::of(LIVE, all, (position, position), stage.page_now()).unwrap();
     let mut kinds = Kind::ALL.into_iter().cycle().skip(seed as usize % Kind::ALL.len()).take(3);
-    let found =
-        kinds.find_map(|kind| decode::<Offer>(&tab.ask(&EpisodeRequest::Offer(passage.clone(), kind))).unwrap().found);
+    let found = kinds.find_map(|kind| decode::<Offer>(&tab.ask(&FindOffer(passage.clone(), kind))).unwrap().found);
     if let Some((change, ending)) = &found {
         check_ending(&mut tab, &passage, *change, ending);
     }

@@ -162,7 +162,7 @@ fn a_push_that_stands_twice_in_the_logs_is_told_as_a_repeat() {
         stage.run(Duration::from_millis(2));
         crash_leader(stage);
         let leader = stage.cluster.leader().unwrap();
-        let is_repeat = |index| page::state::logs::entry::repeated(leader, raft_core::LogIndex(index)).is_some();
+        let is_repeat = |index| model::state::logs::entry::repeated(leader, raft_core::LogIndex(index)).is_some();
         let is_told = (last_action(stage.story()).sentences.iter())
             .any(|told| told.claim.to_string() == "Your client resent 7, but it counts once. Your push is done.");
         assert_eq!(is_told, (1..=leader.last_index().0).any(is_repeat));

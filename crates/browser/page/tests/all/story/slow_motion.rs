@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use ftqueue::{Label, Operation, QueueId, Write};
-use page::state::settings::Settings;
-use page::state::stage::pace::Pacer;
+use model::state::settings::Settings;
+use model::state::stage::pace::Pacer;
 use raft_core::{Duration, Features, Instant};
 use story::message_words::{Meaning, meaning};
 use story::{Suggestion, ToldAct};

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use model::state::stage::live_story::{LiveStory, Restart, StoryInput};
 use netem::LinkSettings;
 use node::client::Failure;
 use node::protocol::{LogPatch, NodeEvent, Recovery, Report, Storage};
-use page::state::stage::live_story::{LiveStory, Restart, StoryInput};
 use raft_core::{Duration, Features, Instant, NodeId, Options, Timing};
 use sim::{FaultSpec, Scenario, World};
 use story::cluster::Cluster;

@@ -1,11 +1,13 @@
 //! Checks that the story tells steps such as a stale read, even if no click has caused them.
 
 use ftqueue::{Operation, QueueId, Read};
-use page::state::figure::strip::strip;
-use page::state::figure::{Colour, Shape};
-use page::state::stage::log_table::{Detail, log_table_showing};
+use model::state::stage::log_table::{Detail, log_table_showing};
 use page_protocol::{LIVE, LogsRun, Question, ToRecorder};
 use raft_core::{Duration, Feature, Features, NodeId, Rule, Rules};
+use set_up::messages::RunLogs;
+use share::figure::strip::strip;
+use share::figure::{Colour, Shape};
+use share::messages::Stills;
 use story::journal::Author;
 use story::requests::Passage;
 use story::{Claim, Episode, Sentence, Suggestion, ToldAct};
@@ -215,7 +217,7 @@ fn each_cut_in_one_direction_names_that_direction() {
 fn the_story_of_the_way_to_given_logs_rebuilds_them() {
     let figure_7 = "1 1 1 4 4 5 5 6 6 6\n1 1 1 4 4 5 5 6 6\n1 1 1 4\n1 1 1 4 4 5 5 6 6 6 6\n1 1 1 4 4 5 5 6 6 6 7 7\n1 1 1 4 4 4 4\n1 1 1 2 2 2 3 3 3 3 3";
     for logs in ["1 2 4\n1 2\n1 2\n1\n1 3", "1 1 2\n1 1 3 3\n1 1 3", "1 1 3", figure_7] {
-        let (mut tab, question) = (tab(), Question::RunLogs(logs.to_owned(), LogsRun::History));
+        let (mut tab, question) = (tab(), Question::from(&RunLogs(logs.to_owned(), LogsRun::History)));
         tab.send(ToRecorder::Ask { number: 1, question });
         let told = checked_story(&mut tab);
         let mut rebuilt = vec![Vec::new(); logs.lines().count()];
@@ -265,7 +267,7 @@ fn each_sentence_about_a_single_step_is_true_with_and_without_a_rule() {
 fn each_episode_of_a_run_that_breaks_a_guarantee_tells_something() {
     let few = [Rule::TruncateOnlyOnConflict, Rule::ConfirmLeadershipBeforeRead, Rule::CheckPreviousEntry];
     for &rule in sweep::size(&few[..], Rule::ALL) {
-        let verdict = recorder::verdict_without(rule, |_| true).unwrap();
+        let verdict = rules::work::verdict_without(rule, |_| true).unwrap();
         let Some(found) = verdict.finding() else { continue };
         let (mut tab, name, bytes) = (tab(), rule.name().to_owned(), sim::file::write(&found.scenario).unwrap());
         tab.send(ToRecorder::OpenFile { name, bytes });
@@ -305,7 +307,7 @@ fn the_first_push_and_the_first_crash_stay_short_and_know_their_cost() {
 #[test]
 fn a_picture_takes_an_instant_without_a_sentence() {
     let (mut tab, at) = (tab(), raft_core::Instant(812_345));
-    let request = story::requests::EpisodeRequest::Stills(LIVE, vec![at]);
+    let request = Stills(LIVE, vec![at]);
     let stills: Vec<story::requests::Still> = node::codec::decode(&tab.ask(&request)).unwrap();
     let frames = Vec::from_iter(stills.into_iter().map(|still| (None, still)));
     let texts = strip(&frames, Detail::Plain, &str::to_owned).shapes.into_iter().filter_map(|shape| match shape {

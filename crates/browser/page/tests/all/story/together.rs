@@ -1,8 +1,8 @@
 //! Checks that the texts which a person sees at one time agree.
 
-use page::state::logs::commit::why;
-use page::state::ring::availability::{Condition, availability};
-use page::state::ring::captions::{CaptionClaim, caption_claim};
+use model::state::logs::commit::why;
+use model::state::ring::availability::{Condition, availability};
+use model::state::ring::captions::{CaptionClaim, caption_claim};
 use raft_core::{Instant, NodeId};
 use story::cluster::Cluster;
 use story::{Claim, Headline, headline};

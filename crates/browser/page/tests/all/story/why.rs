@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use ftqueue::{Label, Operation, QueueId, Write};
-use page::state::settings::Settings;
+use model::state::settings::Settings;
 use page_protocol::ToRecorder;
 use raft_core::{Duration, Features, NodeId};
 use rand::SeedableRng;

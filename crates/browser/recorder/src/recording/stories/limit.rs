@@ -7,14 +7,15 @@ use story::{Claim, Episode, Teller};
 
 /// How much a learner may know of a lesson's run.
 #[derive(Clone, Copy, PartialEq)]
-pub(crate) struct StoryLimit {
-    pub(crate) run: RunId,
+pub struct StoryLimit {
+    /// The run.
+    pub run: RunId,
     /// The last instant of the episodes.
-    pub(crate) told_until: Instant,
+    pub told_until: Instant,
     /// The last instant of the lanes.
-    pub(crate) drawn_until: Instant,
+    pub drawn_until: Instant,
     /// Whether the learner has yet to predict what follows.
-    pub(crate) is_asked: bool,
+    pub is_asked: bool,
 }
 
 impl StoryLimit {

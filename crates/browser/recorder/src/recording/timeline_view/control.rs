@@ -18,8 +18,8 @@ const CLICK_PX: f64 = 4.0;
 /// The displayed part of the timeline, its size and colours, and the pointers on it.
 ///
 /// Each method returns the [`TimelineAction`]s that the recorder has to carry out.
-pub(crate) struct TimelineControl {
-    pub(crate) scene: Scene,
+pub struct TimelineControl {
+    pub scene: Scene,
     pub(crate) palette: Palette,
     /// The width and height in CSS pixels, and the device pixels per CSS pixel.
     pub(crate) size: (f64, f64, f64),
@@ -29,7 +29,7 @@ pub(crate) struct TimelineControl {
     pointers: Vec<Pointer>,
     searched: String,
     /// Whether the timeline must be painted again.
-    pub(crate) stale: bool,
+    pub stale: bool,
 }
 
 /// A finger on the timeline, or the mouse with its button pressed.

@@ -1,8 +1,7 @@
 //! Connects the timeline with the runs: carries out gestures, explains the selected item, and paints.
 
 use node::protocol::{MessageId, NodeEvent};
-use page_protocol::{EventCard, InGeneral};
-use page_protocol::{FromRecorder, Gesture, LIVE, Tip, ViewRequest};
+use page_protocol::{EventCard, FromRecorder, Gesture, InGeneral, LIVE, Tip, ViewRequest};
 use raft_core::{Event, Instant, LogIndex, NodeId, Source};
 use serde_json::json;
 use timeline::{MarkKind, Subject, Surface};
@@ -84,7 +83,7 @@ impl Recording {
     }
 
     /// Selects an item on the timeline, or clears the selection, and explains the item with the reasons that the nodes reported.
-    pub(crate) fn choose(&mut self, subject: Option<Subject>) {
+    pub fn choose(&mut self, subject: Option<Subject>) {
         let lines = subject.as_ref().map(|subject| {
             let mut lines = vec![subject.when()];
             lines.extend(subject.detail());

@@ -1,12 +1,12 @@
 //! Judges the words at each node, and the sentence about a change of the members.
 
+use model::state::ring::captions::{CaptionClaim, caption_claim};
+use model::state::ring::count::{Counted, count};
 use node::protocol::AdminRequest;
-use page::state::inside::node::Keeping;
-use page::state::ring::captions::{CaptionClaim, caption_claim};
-use page::state::ring::count::{Counted, count};
 use raft_core::{Line, NodeId, Role, Standing};
 use story::cluster::Node;
 use story::members::{ChangeClaim, change_claim};
+use why::state::node::Keeping;
 
 use super::{Oracle, knows_of, voter_sets};
 

@@ -1,11 +1,11 @@
 //! Judges the headline, the walls, and the marks on links.
 
-use page::state::ring::cuts::{CutMark, marks, sides, walls};
+use model::state::ring::cuts::{CutMark, marks, sides, walls};
 use raft_core::{NodeId, Role};
+use story::quorum::Tally;
 use story::{Headline, Lack, Shortage, headline};
 
 use super::{Oracle, is_count, voter_sets};
-use story::quorum::Tally;
 
 impl Oracle<'_> {
     pub(super) fn headline(&mut self) {

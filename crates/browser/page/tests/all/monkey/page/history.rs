@@ -1,6 +1,6 @@
 //! The browser's history of one tab.
 
-use page::model::{Address, Fragment, Step, Topic};
+use model::{Address, Fragment, Step, Topic};
 
 /// Its entries, and the position of the current one.
 #[derive(Clone, Debug, PartialEq)]

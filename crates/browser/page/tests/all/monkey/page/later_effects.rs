@@ -1,13 +1,11 @@
 //! Carries out the effects of the model's later parts.
 
+use model::{Input, LaterEffect, LaterInput, Room};
 use node::clock::Clock;
-use page::model::{Command, Input, LaterEffect, LaterInput, Room};
-use page::state::learn::progress;
 use page_protocol::FromRecorder;
 
 use super::searchers::SearchWorker;
 use super::{BUILD, Page, Port};
-use crate::monkey::site::LESSONS;
 
 impl Page {
     pub(super) fn carry_out_later(&mut self, effect: LaterEffect) {
@@ -28,26 +26,7 @@ impl Page {
             LaterEffect::FindEpoch => self.answer(Port::Files, LaterInput::FoundEpoch(Ok(self.site.epochs.present))),
             LaterEffect::StoreSettings(settings) => self.site.settings = *settings,
             LaterEffect::StoreTempo(tempo) => self.site.tempo = tempo,
-            LaterEffect::StoreProgress { name, before, now } => {
-                let stored = self.site.bookmark(&name);
-                let merged = progress::merged(&before.unwrap_or(stored.clone()), &now, stored);
-                self.site.bookmarks.insert(name, merged);
-            }
-            LaterEffect::FetchLessons => {
-                self.asked_wall_ms = self.wall_ms;
-                let files = LESSONS.iter().map(|file| (file.clone(), self.site.bookmark(&file.name)));
-                self.answer(Port::Files, LaterInput::Lessons(Some(files.collect())));
-            }
-            LaterEffect::OpenAtBookmark(file) => {
-                let bookmark = self.site.bookmark(&file.name);
-                self.of_this_task.push_back(Command::OpenLesson(file, bookmark).into());
-            }
-            LaterEffect::StoreDraft(text) => self.site.draft = Some(text),
-            LaterEffect::StoreTypedRules(text) => self.site.typed_rules = text,
-            LaterEffect::StoreLogs { text, earlier } => {
-                self.site.typed_logs = text;
-                self.site.earlier_logs = earlier;
-            }
+            LaterEffect::Feature(effect) => self.carry_out_for_feature(&effect),
             LaterEffect::ReadAddress => {
                 let address = self.history.current().clone();
                 self.of_this_task.push_back(Input::Later(LaterInput::Address(address)));
@@ -60,7 +39,7 @@ impl Page {
                 self.answer(Port::Files, LaterInput::MissingFiles { directory, nodes });
             }
             LaterEffect::MeasureRoom => self.answer(Port::Files, LaterInput::Room(Room::default())),
-            LaterEffect::StartSearcher { search, searcher } => self.searchers.push(SearchWorker::new(search, searcher)),
+            LaterEffect::StartSearcher { search, name } => self.searchers.push(SearchWorker::new(search, name)),
             LaterEffect::ToSearcher { position, state, job } => self.searchers[position].jobs.push_back((state, job)),
             LaterEffect::EndSearchers => self.searchers.clear(),
             LaterEffect::EndRecorder
@@ -71,12 +50,6 @@ impl Page {
             }
             LaterEffect::ShowControls
             | LaterEffect::KeepSiteData
-            | LaterEffect::ShowCard(..)
-            | LaterEffect::ShowStill(..)
-            | LaterEffect::CopyLinkToLesson(..)
-            | LaterEffect::StoreEditorOpen(_)
-            | LaterEffect::FocusEditor(_)
-            | LaterEffect::RemoveLinkToLogs(_)
             | LaterEffect::SaveFile(_)
             | LaterEffect::CopyLinkToRun(_)
             | LaterEffect::RemoveLink => {}

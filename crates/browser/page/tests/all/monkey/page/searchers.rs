@@ -4,13 +4,13 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use node::codec;
-use page::model::Searcher;
-use page_protocol::VerdictReport;
-use recorder::{OtherSeeds, judge_change};
+use rules::messages::VerdictReport;
+use rules::work::judge_change;
+use what_if::work::OtherSeeds;
 
 pub(crate) struct SearchWorker {
     pub(super) search: u32,
-    kind: Searcher,
+    name: &'static str,
     pub(super) jobs: VecDeque<(Arc<[u8]>, Vec<u8>)>,
     seeds: Option<OtherSeeds>,
     /// The reports about a verdict that are still to come.
@@ -18,8 +18,8 @@ pub(crate) struct SearchWorker {
 }
 
 impl SearchWorker {
-    pub(super) fn new(search: u32, kind: Searcher) -> SearchWorker {
-        SearchWorker { search, kind, jobs: VecDeque::new(), seeds: None, verdict: VecDeque::new() }
+    pub(super) fn new(search: u32, name: &'static str) -> SearchWorker {
+        SearchWorker { search, name, jobs: VecDeque::new(), seeds: None, verdict: VecDeque::new() }
     }
 
     /// Works up to its next report.
@@ -28,9 +28,11 @@ impl SearchWorker {
             return Some(codec::encode(&report));
         }
         let (state, job) = self.jobs.pop_front()?;
-        Some(match self.kind {
-            Searcher::Seeds => (self.seeds.get_or_insert_with(|| OtherSeeds::new(&state).unwrap())).run(&job),
-            Searcher::Verdict => {
+        Some(match self.name {
+            what_if::messages::SEARCHER => {
+                (self.seeds.get_or_insert_with(|| OtherSeeds::new(&state).unwrap())).run(&job)
+            }
+            rules::messages::SEARCHER => {
                 // After a stall, this Worker is still searching when its test ends.
                 let verdict = judge_change(&codec::decode(&job).unwrap(), |report| {
                     let is_stall = matches!(report, VerdictReport::Stalled(_));
@@ -42,6 +44,7 @@ impl SearchWorker {
                 self.verdict.extend(verdict.map(VerdictReport::Judged));
                 codec::encode(&self.verdict.pop_front().unwrap())
             }
+            other => panic!("no search is called {other}"),
         })
     }
 }

@@ -1,8 +1,0 @@
-//! The queues, and all ways to submit operations.
-
-mod all_queues;
-pub(crate) mod console;
-pub(crate) mod latencies;
-pub(crate) mod load;
-pub(crate) mod queue_box;
-mod run_calls;

@@ -1,0 +1,15 @@
+//! *Set up logs*: a person types logs, and learns whether they can occur, what is safe, and who can be elected.
+//!
+//! | module | runs in | has |
+//! |---|---|---|
+//! | [`messages`] | both | what the page asks the recorder, and the answers |
+//! | [`state`] | the page | the feature's state and commands |
+//! | [`work`] | the recorder | the work behind the answers |
+//!
+//! The crate in the folder `views` shows the state.
+
+pub mod messages;
+#[cfg(feature = "page")]
+pub mod state;
+#[cfg(feature = "recorder")]
+pub mod work;
