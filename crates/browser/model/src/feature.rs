@@ -4,7 +4,8 @@
 //! through a [`Context`], and asks that context for changes. These take effect, in their order, when the feature has
 //! returned.
 //!
-//! A message is only data. So a button of the first screen can send one without the feature's code, which arrives later.
+//! A message is only data. So a button of the first screen can send one without the feature's code, which arrives
+//! later.
 
 mod context;
 

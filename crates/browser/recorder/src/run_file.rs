@@ -129,7 +129,6 @@ pub struct Head {
     /// The faults of the first run: when each started or ended, its key, and its description if it started.
     pub(crate) faults: Vec<(Instant, String, Option<String>)>,
     /// The notes of the first run.
-    /// The notes that a person has put on its instants.
     pub notes: Vec<(Instant, String)>,
     /// The branches, each after the run that it continues from. The first run has number 0, the branches count from 1.
     pub branches: Vec<SavedBranch>,

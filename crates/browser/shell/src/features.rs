@@ -16,7 +16,8 @@ thread_local! {
     static EFFECT_HANDLERS: RefCell<Vec<fn(&Message)>> = const { RefCell::new(Vec::new()) };
 }
 
-/// Returns a part of a feature's state, or `None` until the feature has arrived. A view that calls this follows the state.
+/// Returns a part of a feature's state, or `None` until the feature has arrived. A view that calls this follows the
+/// state.
 pub fn with_feature<F: Feature, T>(look: impl FnOnce(&F) -> T) -> Option<T> {
     version_of(TypeId::of::<F>()).track();
     model().feature().map(look)

@@ -1,6 +1,7 @@
 //! Opens and closes the cards in the panel for reading. The feature `why` draws them.
 //!
-//! An element names the question about its value in the attribute `data-why`. A canvas calls [`ask_in_picture`] instead.
+//! An element names the question about its value in the attribute `data-why`. A canvas calls [`ask_in_picture`]
+//! instead.
 
 use std::cell::RefCell;
 

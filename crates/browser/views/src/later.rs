@@ -1,7 +1,7 @@
 //! The places that features fill with views, and the tasks that they carry out.
 //!
-//! The kernel imports no feature, and most code of a feature arrives after the first screen. So a view reaches that code
-//! only through [`slot`] and [`start`]. A direct call would put the code into the first screen's module.
+//! The kernel imports no feature, and most code of a feature arrives after the first screen. So a view reaches that
+//! code only through [`slot`] and [`start`]. A direct call would put the code into the first screen's module.
 
 use std::cell::RefCell;
 
@@ -66,11 +66,12 @@ pub enum Task {
 }
 
 type Views = ArcRwSignal<Vec<fn() -> AnyView>>;
+type Provided = (Task, fn());
 type Waiting = Option<Box<dyn FnOnce()>>;
 
 thread_local! {
     static PLACES: RefCell<Vec<(Place, Views)>> = const { RefCell::new(Vec::new()) };
-    static TASKS: RefCell<Vec<(Task, fn())>> = const { RefCell::new(Vec::new()) };
+    static TASKS: RefCell<Vec<Provided>> = const { RefCell::new(Vec::new()) };
     static AT_START: RefCell<Vec<fn()>> = const { RefCell::new(Vec::new()) };
     /// The last thing that a person asked for while the features were on their way. `None` once they have arrived.
     static ON_THE_WAY: RefCell<Option<Waiting>> = const { RefCell::new(Some(None)) };

@@ -99,7 +99,8 @@ impl Learning {
 
     fn begin_lesson(&mut self, recording: &mut Recording, open: OpenLesson) {
         let step = open.bookmark.step;
-        (self.open, self.has_opened) = (Some(open), true);
+        self.open = Some(open);
+        self.has_opened = true;
         self.go_to_step(recording, step);
     }
 
@@ -142,11 +143,15 @@ impl Learning {
         if open.bookmark.step == step && open.has_live_task() && open.judge.is_some() {
             return show_live(recording);
         }
-        (open.bookmark.step, open.judge, open.judged_until) = (step, None, None);
+        open.bookmark.step = step;
+        open.judge = None;
+        open.judged_until = None;
         open.runs_on = false;
         open.has_changed &= step == 0;
         let before = step.checked_sub(1).map(|before| open.played.steps[before as usize].at);
-        let (is_live, is_challenge, from) = (open.has_live_task(), open.is_challenge(), open.step().1.from);
+        let is_live = open.has_live_task();
+        let is_challenge = open.is_challenge();
+        let from = open.step().1.from;
         if !is_live && !is_challenge && open.open_question().is_none() {
             open.finish_step(0);
         }
@@ -191,7 +196,8 @@ impl Learning {
     /// Sends the open lesson to the page if it has changed, and then its cue.
     pub(crate) fn send_lesson(&mut self, recording: &mut Recording) {
         let view = self.open.as_mut().map(|open| {
-            let (mut view, shown_at) = (open.view(), recording.shown().1);
+            let mut view = open.view();
+            let shown_at = recording.shown().1;
             let is_there = shown_at == open.excerpt().at;
             // With a story, the way to the step's instant belongs to the step.
             let is_told = recording.sends_stories() && shown_at < open.excerpt().at;
@@ -204,7 +210,10 @@ impl Learning {
             // The learner sees the goal reached before reading about it.
             open.unseen_goal.take_if(|at| shown_at >= *at || !recording.sends_stories());
             let is_on_its_way = recording.is_on_route() || open.unseen_goal.is_some();
-            if let Some(task) = view.task.as_mut().filter(|_| open.is_challenge() && is_on_its_way) {
+            if open.is_challenge()
+                && is_on_its_way
+                && let Some(task) = view.task.as_mut()
+            {
                 task.reached = task.reached.min(task.goals.len().saturating_sub(1) as u32);
                 view.captions.clear();
             }
@@ -239,7 +248,8 @@ fn show_live(recording: &mut Recording) {
 fn show_between(recording: &mut Recording, from: Instant, until: Instant) {
     let from = early_enough(from, until);
     let margin = Duration(until.since(from).0 / 12);
-    let (first, last) = (Instant(from.0.saturating_sub(margin.0)), (until + margin).max(Instant(SHOWN_MIN.0)));
+    let first = Instant(from.0.saturating_sub(margin.0));
+    let last = (until + margin).max(Instant(SHOWN_MIN.0));
     recording.timeline.scene.viewport.span(first, last, Instant::NEVER);
     if recording.timeline.scene.chosen.is_some() {
         recording.choose(None);

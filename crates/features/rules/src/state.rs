@@ -33,7 +33,8 @@ pub enum RulesCommand {
         /// The names and values of the address.
         fields: Vec<(String, String)>,
     },
-    /// Brings back the typed lines that an offered edit has replaced. Further calls go round all edits that the person has typed.
+    /// Brings back the typed lines that an offered edit has replaced. Further calls go round all edits that the person
+    /// has typed.
     RestoreTyped,
     /// Shows the sheet with this row unfolded, or with none.
     Unfold(Option<Row>),

@@ -66,7 +66,8 @@ fn with_all_rules(scenario: &Scenario) -> Scenario {
 }
 
 fn check_switch(rule: Rule) {
-    let (name, mut done) = (rule.name(), 0.0);
+    let name = rule.name();
+    let mut done = 0.0;
     let verdict = verdict_without(rule, |effort| {
         assert!((done..=1.0).contains(&effort.done), "{name}");
         done = effort.done;
@@ -121,7 +122,7 @@ fn a_switch_of_logs_disks_reads_retries_members_or_wipes_runs_on_to_its_harm() {
 #[ignore = "takes minutes: cargo xtask test --only long"]
 fn each_switch_has_its_verdict_and_a_short_run_that_replays() {
     let fails = |rule: &&Rule| std::panic::catch_unwind(|| check_switch(**rule)).is_err();
-    assert_eq!(Vec::from_iter(Rule::ALL.iter().filter(fails)), [&Rule::VoteOnce; 0]);
+    assert_eq!(Rule::ALL.iter().filter(fails).collect::<Vec<_>>(), [&Rule::VoteOnce; 0]);
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! The logs that a person sets up: their text, and the recorder's answers. Only the text counts: a click writes it again.
+//! The logs that a person sets up: their text, and the recorder's answers. Only the text counts: a click writes it
+//! again.
 
 pub mod edit;
 

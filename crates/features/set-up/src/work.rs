@@ -55,7 +55,8 @@ fn add_witness(recording: &mut Recording, given: GivenLogs, ending: Ending) -> R
         Ending::AtLogs => ("The way to the logs".to_owned(), Instant(0)),
     };
     let node_names = names_in(&given);
-    let (id, members) = (RunId(recording.next_run), Setup::of(given).members());
+    let id = RunId(recording.next_run);
+    let members = Setup::of(given).members();
     let mut run = run_to_completion(Run::of_scenario(&members, id, name, scenario, &Yielder::default()));
     run.node_names = node_names;
     run.is_computed = true;
@@ -71,9 +72,11 @@ fn add_start(recording: &mut Recording, given: GivenLogs, first: Option<usize>) 
     let setup = Setup::of(given);
     actions.extend(first.and_then(|row| setup.members().get(row).copied()).map(UserAction::FireTimer));
 
-    let (start, id) = (empty_start(&setup, RunId(recording.next_run)), RunId(recording.next_run + 1));
+    let start = empty_start(&setup, RunId(recording.next_run));
+    let id = RunId(recording.next_run + 1);
     // Each further try has other timeouts.
-    let (at, seed) = (Instant(0), id.0.into());
+    let at = Instant(0);
+    let seed = id.0.into();
     let mut run = Run::branch(&start, id, at, Vec::new(), Some(InProgress::default()), seed);
     run.name = first.map_or("From the logs".to_owned(), |row| format!("Candidate {}", row + 1));
     run.node_names = names_in(&setup.logs);

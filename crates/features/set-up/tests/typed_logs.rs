@@ -82,7 +82,7 @@ fn the_way_to_the_logs_ends_with_what_was_typed_also_in_a_link() {
         let status = node.status.as_ref().unwrap();
         (node.runs, status.term.0, status.voted_for.map(|id| id.0), status.commit_index.0)
     });
-    assert_eq!(Vec::from_iter(nodes), [(true, 3, Some(1), 2), (true, 3, Some(2), 1), (false, 3, None, 0)]);
+    assert_eq!(nodes.collect::<Vec<_>>(), [(true, 3, Some(1), 2), (true, 3, Some(2), 1), (false, 3, None, 0)]);
     assert_safe_and_linked(&mut page, last.hash);
 }
 
@@ -103,7 +103,8 @@ fn the_way_to_the_logs_shows_its_messages_in_flight_and_refuses_to_change_them()
 
 #[test]
 fn every_sentence_about_logs_is_translated() {
-    let (mut page, translator) = (Page::after(1), Translator::new(catalogue()));
+    let mut page = Page::after(1);
+    let translator = Translator::new(catalogue());
     for text in [
         FIGURE_7,
         "1 1; 1 term 2 vote 3; 1 term 5",
@@ -135,7 +136,7 @@ fn every_sentence_about_logs_is_translated() {
         let sentences = match answers(&ask(&mut page, Question::from(&JudgeLogs(text.to_owned())))).remove(0).1 {
             Answer::Bytes(bytes) => {
                 let report: LogsReport = codec::decode(&bytes).unwrap();
-                let ballots = report.candidates.into_iter().flat_map(|it| it.ballots);
+                let ballots = report.candidates.into_iter().flat_map(|candidate| candidate.ballots);
                 ballots.map(|(_, why)| why).chain(report.notes).chain([report.why]).collect()
             }
             Answer::Refused(why) => vec![why],

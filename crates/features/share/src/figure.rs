@@ -45,7 +45,8 @@ impl Colour {
 pub enum Shape {
     /// A box with round corners. Its area is its left, its top, its width and its height.
     Box { area: [f64; 4], radius: f64, fill: Colour, edge: Colour },
-    /// A line of text whose middle is at the height of `at`. A mark is bold and centred there, and any other text begins there.
+    /// A line of text whose middle is at the height of `at`. A mark is bold and centred there, and any other text
+    /// begins there.
     Text { at: (f64, f64), size: f64, colour: Colour, is_mark: bool, text: String },
 }
 
@@ -85,21 +86,28 @@ impl Figure {
     pub fn svg(&self) -> String {
         let element = |shape: &Shape| match shape {
             Shape::Box { area, radius, fill, edge } => {
-                let ([x, y, width, height], radius) = (area.map(whole), whole(*radius));
-                let (fill, edge) = (fill.on_white(), edge.on_white());
+                let [x, y, width, height] = area.map(whole);
+                let radius = whole(*radius);
+                let fill = fill.on_white();
+                let edge = edge.on_white();
                 format!(
                     r#"<rect x="{x}" y="{y}" width="{width}" height="{height}" rx="{radius}" fill="{fill}" stroke="{edge}"/>"#
                 )
             }
             Shape::Text { at, size, colour, is_mark, text } => {
                 // Programs for slides ignore `dominant-baseline`.
-                let (x, y, size, fill) = (whole(at.0), whole(baseline(at.1, *size)), whole(*size), colour.on_white());
+                let x = whole(at.0);
+                let y = whole(baseline(at.1, *size));
+                let size = whole(*size);
+                let fill = colour.on_white();
                 let style = if *is_mark { r#" font-weight="bold" text-anchor="middle""# } else { "" };
                 let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
                 format!(r#"<text x="{x}" y="{y}" font-size="{size}" fill="{fill}"{style}>{text}</text>"#)
             }
         };
-        let (width, height, edge) = (whole(self.size.0), whole(self.size.1), whole(EDGE_PX));
+        let width = whole(self.size.0);
+        let height = whole(self.size.1);
+        let edge = whole(EDGE_PX);
         let elements: String = self.shapes.iter().map(element).collect();
         format!(
             r#"<svg xmlns="http://www.w3.org/2000/svg" width="{width}" height="{height}" viewBox="0 0 {width} {height}" font-family="Arial,sans-serif" stroke-width="{edge}">{elements}</svg>"#

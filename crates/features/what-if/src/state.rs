@@ -1,4 +1,5 @@
-//! Asks when an outcome was decided: carries batches of futures from the recorder to the Workers, and their results back.
+//! Asks when an outcome was decided: carries batches of futures from the recorder to the Workers, and their results
+//! back.
 
 use std::sync::Arc;
 

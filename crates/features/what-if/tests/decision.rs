@@ -74,7 +74,8 @@ fn next(page: &mut Page, result: Option<Vec<u8>>) -> DecisionStep {
 fn reports(page: &mut Page, words: &str, seconds: u8, enough: u32) -> Vec<DecisionReport> {
     let outcome = outcome(page, words);
     let futures = begin(page, &outcome, seconds).unwrap();
-    let (mut batches, mut reports) = (Vec::from_iter([0, 1].map(|_| next(page, None).batch.unwrap())), Vec::new());
+    let mut batches = Vec::from_iter([0, 1].map(|_| next(page, None).batch.unwrap()));
+    let mut reports = Vec::new();
     while !batches.is_empty() && reports.len() as u32 * 25 < enough {
         let step = next(page, Some(futures.run(&batches.remove(0))));
         batches.extend(step.batch);
@@ -108,7 +109,7 @@ fn decisive(report: &DecisionReport, before: f64) -> Rise {
 fn draw_until(page: &mut Page, words: &str) {
     for _ in 0..20 {
         let at = page.act(UserAction::SetTiming(Timing::default())).at;
-        if offered(page).iter().any(|it| it.at > at && it.title.contains(words)) {
+        if offered(page).iter().any(|outcome| outcome.at > at && outcome.title.contains(words)) {
             return;
         }
     }
@@ -160,7 +161,8 @@ fn the_shortest_of_four_timeouts_decides_an_election_and_the_curve_sharpens() {
 #[test]
 fn the_request_that_passes_a_lossy_link_decides_an_election() {
     let (mut page, leader, followers) = calm(Rules::default());
-    let (from, to) = (followers[0], followers[1]);
+    let from = followers[0];
+    let to = followers[1];
     let settings = LinkSettings { loss: 0.8, ..LinkSettings::default() };
     page.act(UserAction::SetTiming(Timing {
         election_min: Duration::from_millis(60_000),
@@ -241,7 +243,9 @@ fn with_crash() -> Scenario {
 fn the_last_timeouts_before_a_crash_decide_in_the_live_run_and_in_a_simulation() {
     let mut scenario = with_crash();
     scenario.settings.connections_close = false;
-    let (mut live, mut opened, mut late) = (Page::new(3, 4), Page::new(3, 0), Page::new(3, 0));
+    let mut live = Page::new(3, 4);
+    let mut opened = Page::new(3, 0);
+    let mut late = Page::new(3, 0);
     live.post(posted_in(&scenario, 4));
     opened.open("crash.ftq", sim::file::write(&scenario).unwrap());
     // Here the plan ends just after the crash, so the election belongs to the simulator's own last steps.
@@ -288,7 +292,8 @@ fn a_copy_of_a_world_continues_alike_until_its_seed_changes() {
         let scenario = Scenario::drawn(seed, options);
         let mut world = World::new(&scenario).unwrap();
         world.run_until(Instant(3_000_000), |_| false).unwrap();
-        let (mut same, mut other) = (world.detached(), world.detached());
+        let mut same = world.detached();
+        let mut other = world.detached();
         other.change_seed(1);
         assert_eq!(other.state_hash(), world.state_hash());
         for world in [&mut world, &mut same, &mut other] {

@@ -79,16 +79,18 @@ pub struct EditedLine {
 impl EditedLine {
     /// Returns it as three lines of Rust: the edit, its arguments, and its body with their values.
     pub fn code(&self) -> [String; 3] {
-        let (line, body) = (self.edit.line(), with_values(&self.edit, &self.arguments));
+        let line = self.edit.line();
+        let body = with_values(&self.edit, &self.arguments);
         let named = line.arguments().iter().zip(&self.arguments);
         let named = named.map(|((name, kind), it)| [name, ": ", &value(*kind, *it)].concat());
-        [text(&self.edit), Vec::from_iter(named).join(", "), body]
+        [text(&self.edit), named.collect::<Vec<_>>().join(", "), body]
     }
 
     /// Returns the sentence with its result, and with that of Raft.
     pub fn results(&self) -> String {
         let line = self.edit.line();
-        let (own, raft) = (self.edit.decide(&self.arguments), line.decide(&self.arguments));
+        let own = self.edit.decide(&self.arguments);
+        let raft = line.decide(&self.arguments);
         match (line.result(), own) {
             (ValueKind::Number, _) => format!("This line is edited. It says {own}, and Raft would say {raft}."),
             (_, 0) if raft == 0 => "This line is edited. It says no, as Raft would.".to_owned(),

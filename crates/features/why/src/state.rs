@@ -28,7 +28,8 @@ const NO_DECISION: &str =
 pub enum WhyCommand {
     /// Asks about the shown instant, unless the question names another.
     Ask(String),
-    /// Asks about the shown sentence, and about each one that follows. Without a sentence, asks about the state of the cluster.
+    /// Asks about the shown sentence, and about each one that follows. Without a sentence, asks about the state of the
+    /// cluster.
     AskAboutSentence,
     /// Asks a related question, about the instant of the answer.
     AskFurther(String),
@@ -114,7 +115,8 @@ impl Feature for Asking {
         }
     }
 
-    /// Asks again if the card follows the sentences and another one is shown. Closes any other answer when its run is left.
+    /// Asks again if the card follows the sentences and another one is shown. Closes any other answer when its run is
+    /// left.
     fn follow(&mut self, page: &mut Context<'_>) {
         let Some(card) = &mut self.card else { return };
         let run = page.shown_run();
@@ -268,7 +270,8 @@ impl Asking {
         }
     }
 
-    /// Closes the card. With `returns`, shows the instant from which the answer has led away, unless another run is shown now.
+    /// Closes the card. With `returns`, shows the instant from which the answer has led away, unless another run is
+    /// shown now.
     fn close(&mut self, returns: bool, page: &mut Context<'_>) {
         self.end_visit(page);
         let Some(card) = self.card.take() else { return };

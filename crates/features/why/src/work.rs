@@ -1,6 +1,7 @@
 //! Fills the cards of the page: which rule has decided, with which values, and what a message contains.
 //!
-//! The core has no hooks for this. Every value comes from an event, from a message, or from a copy of the node before the input.
+//! The core has no hooks for this. Every value comes from an event, from a message, or from a copy of the node before
+//! the input.
 //!
 //! | module | job |
 //! |---|---|

@@ -180,8 +180,8 @@ impl Context<'_> {
         self.order(Model::tell_what_is_seen);
     }
 
-    /// Notes whether a card of the feature covers the panel for reading. It gets [`super::Event::Uncover`] when a person
-    /// turns to another tab.
+    /// Notes whether a card of the feature covers the panel for reading. It gets [`super::Event::Uncover`] when a
+    /// person turns to another tab.
     pub fn set_covering(&mut self, is_covering: bool) {
         self.order(move |model| model.set_covered(is_covering));
     }

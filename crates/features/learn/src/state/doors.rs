@@ -59,8 +59,8 @@ impl Doors {
         cards.any(|(_, reached)| *reached != Reached::Nothing)
     }
 
-    /// Returns the card to take next: one that is begun, or else the next one behind a door that the learner has used. The dares lead on to
-    /// the questions, and a newcomer begins with the first lesson.
+    /// Returns the card to take next: one that is begun, or else the next one behind a door that the learner has used.
+    /// The dares lead on to the questions, and a newcomer begins with the first lesson.
     pub fn next(&self) -> Option<&str> {
         let doors = [
             (&self.dares, self.dares.done() > 0, 0),
@@ -81,7 +81,9 @@ impl Doors {
 
     /// Returns the heading of the home.
     pub fn heading(&self) -> String {
-        let (dares, lessons, questions) = (self.dares.done(), self.lessons.done(), self.questions.done());
+        let dares = self.dares.done();
+        let lessons = self.lessons.done();
+        let questions = self.questions.done();
         match self.next() {
             _ if !self.has_progress() => "Learn Raft by breaking it".to_owned(),
             None => "You have been through all three doors.".to_owned(),
@@ -135,7 +137,7 @@ mod tests {
     #[test]
     fn the_next_step_is_never_done_and_always_has_a_tile() {
         for number in 0..3_usize.pow(8) {
-            let marks = String::from_iter((0..8).map(|place| ['.', '/', 'x'][number / 3_usize.pow(place) % 3]));
+            let marks: String = (0..8).map(|place| ['.', '/', 'x'][number / 3_usize.pow(place) % 3]).collect();
             let doors = doors([&marks[..1], &marks[1..7], &marks[7..]]);
             let all = [&doors.dares, &doors.lessons, &doors.questions];
             let is_open_tile = |name: &str| {

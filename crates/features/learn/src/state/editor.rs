@@ -1,4 +1,5 @@
-//! The lesson that a teacher is writing. It is stored at each change, so a reload keeps it, and all tabs have the same draft.
+//! The lesson that a teacher is writing. It is stored at each change, so a reload keeps it, and all tabs have the same
+//! draft.
 
 use model::Command;
 use model::feature::{Context, Event, Feature, Message};
@@ -152,7 +153,8 @@ impl Editor {
             EditorCommand::FillForm(step) => self.change_step(|own| *own = *step, page),
             EditorCommand::LightEntry => self.light_entry(page),
             EditorCommand::ShowForm => {
-                let (form, draft) = (self.form.clone().unwrap_or_default(), self.draft.clone());
+                let form = self.form.clone().unwrap_or_default();
+                let draft = self.draft.clone();
                 let position = form.position.unwrap_or(draft.steps.len());
                 self.show_step(form.placed_in(draft), position, None, page);
             }
@@ -200,7 +202,8 @@ impl Editor {
             // These drafts lack the other tab's steps.
             self.earlier.clear();
         }
-        (self.draft, self.form) = (draft, form);
+        self.draft = draft;
+        self.form = form;
         self.other_changes += 1;
     }
 

@@ -68,7 +68,8 @@ impl LearningPath {
             let position = names.iter().position(|name| *name == line.name)?;
             Some(names.remove(position))
         };
-        let (mut stations, mut questions) = (Vec::new(), Vec::new());
+        let mut stations = Vec::new();
+        let mut questions = Vec::new();
         for group in self.lines.chunk_by(|_, next| !next.is_lesson) {
             if group[0].name == QUESTIONS {
                 questions.extend(group[1..].iter().filter_map(&mut take));

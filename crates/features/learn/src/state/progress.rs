@@ -123,7 +123,7 @@ mod tests {
         for (name, steps) in STEPS_IN_VERSION_1 {
             let about = About { steps: steps as u32 + 2, ..About::default() };
             for done in 1..=steps {
-                let text = stored(&at(done as u32 - 1, &Vec::from_iter(0..done as u32)));
+                let text = stored(&at(done as u32 - 1, &(0..done as u32).collect::<Vec<_>>()));
                 let old = restored(name, &format!("1:{}", &text[2..text.len() - 1])).unwrap();
                 assert_eq!(is_done(&about, &old), done == steps, "{name}, {done}");
                 let again = Bookmark { script: 1, ..at(0, &[0]) };
@@ -138,7 +138,8 @@ mod tests {
 
     #[test]
     fn a_tab_that_lags_keeps_the_answers_of_another() {
-        let (first, far) = (at(0, &[0]), at(3, &[0, 1, 3]));
+        let first = at(0, &[0]);
+        let far = at(3, &[0, 1, 3]);
         assert_eq!(merged(&first, &first, far.clone()), far, "a tab that only looks");
         assert_eq!(merged(&first, &at(2, &[0, 2]), far.clone()), at(2, &[0, 1, 3, 2]));
         assert_eq!(merged(&at(1, &[0, 1]), &first, far), first, "a learner can start again");

@@ -19,7 +19,8 @@ pub struct Found<T> {
 /// Returns the things whose texts have the most words of a query, if that is at least half of them. Three or more words
 /// that stand in some texts as they were typed find only these.
 ///
-/// Case, signs and the small words of a question do not count. A name such as `electionTimeout` also finds its separate words.
+/// Case, signs and the small words of a question do not count. A name such as `electionTimeout` also finds its separate
+/// words.
 pub fn search<T>(things: Vec<(T, String)>, query: &str) -> Found<T> {
     let is_between = |sign: char| sign.is_whitespace() || matches!(sign, '-' | '_' | ',' | '?' | '[' | ']' | '(' | ')');
     let mut words: Vec<&str> = query.split(is_between).filter(|word| !word.is_empty()).collect();
@@ -29,12 +30,15 @@ pub fn search<T>(things: Vec<(T, String)>, query: &str) -> Found<T> {
     if !words.iter().all(is_filler) {
         words.retain(|word| !is_filler(word));
     }
-    let counted = Vec::from_iter(things.into_iter().map(|(thing, text)| {
-        let text = text.to_lowercase();
-        let has_phrase = phrase.as_ref().is_some_and(|phrase| text.contains(phrase));
-        let count = words.iter().filter(|word| has_word(&text, word)).count();
-        (thing, count + usize::from(has_phrase))
-    }));
+    let counted: Vec<_> = things
+        .into_iter()
+        .map(|(thing, text)| {
+            let text = text.to_lowercase();
+            let has_phrase = phrase.as_ref().is_some_and(|phrase| text.contains(phrase));
+            let count = words.iter().filter(|word| has_word(&text, word)).count();
+            (thing, count + usize::from(has_phrase))
+        })
+        .collect();
     let most = counted.iter().map(|(_, count)| *count).max().unwrap_or(0);
     let best = counted.into_iter().filter(|(_, count)| *count == most && 2 * most >= words.len());
     Found { all: best.map(|(thing, _)| thing).collect(), is_exact: most >= words.len() }
@@ -50,7 +54,8 @@ fn has_word(text: &str, word: &str) -> bool {
 
 /// Returns a name in lower case, with a space in place of each change to upper case.
 fn spaced(name: &str) -> String {
-    let (mut words, mut follows_lower) = (String::new(), false);
+    let mut words = String::new();
+    let mut follows_lower = false;
     for letter in name.chars() {
         if follows_lower && letter.is_uppercase() {
             words.push(' ');

@@ -23,8 +23,8 @@ impl StepForm {
     /// Moves the step to an instant. Its texts stay, and so do the sentences that still fit.
     pub fn move_to(&mut self, findings: Findings) {
         let step = &mut self.step;
-        let known = |text: &str| findings.sentences.iter().find(|it| it.text == text);
-        let condition = known(&step.condition).filter(|it| it.truth != Truth::False);
+        let known = |text: &str| findings.sentences.iter().find(|sentence| sentence.text == text);
+        let condition = known(&step.condition).filter(|sentence| sentence.truth != Truth::False);
         step.condition = condition.or(findings.sentences.first()).cloned().unwrap_or_default().text;
         step.choices.resize(step.choices.len().max(2), Default::default());
         for (_, sentence) in &mut step.choices {

@@ -21,11 +21,13 @@ pub struct Variant {
 impl Display for Variant {
     fn fmt(&self, f: &mut Formatter<'_>) -> fmt::Result {
         let those = |are_on: bool| {
-            let features = Feature::ALL.iter().filter(|it| self.features.has(**it) == are_on);
-            let titles: Vec<String> = features.map(|it| format!("“{}”", feature_title(*it))).collect();
+            let features = Feature::ALL.iter().filter(|feature| self.features.has(**feature) == are_on);
+            let titles: Vec<String> = features.map(|feature| format!("“{}”", feature_title(*feature))).collect();
             titles.join(", ")
         };
-        let (on, off, missing) = (those(true), those(false), self.rules.ablated());
+        let on = those(true);
+        let off = those(false);
+        let missing = self.rules.ablated();
         let is_basic = self.features.with(Feature::ChangeMembers, false) == Features::NONE;
         match self.is_live {
             // Figure 8 has no such entries. A learner must not take its loss for the work of a broken Raft.

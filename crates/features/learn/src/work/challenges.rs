@@ -32,7 +32,8 @@ impl Learning {
 
     /// Adds an action to the attempt, if a challenge is shown. Returns whether one is.
     pub(super) fn act_in_challenge(&mut self, recording: &mut Recording, action: &UserAction) -> bool {
-        let (shown, at) = (recording.view.run, recording.shown().1);
+        let shown = recording.view.run;
+        let at = recording.shown().1;
         let Some(open) = self.open.as_mut().filter(|open| open.is_challenge() && open.run == Some(shown)) else {
             return false;
         };
@@ -46,14 +47,16 @@ impl Learning {
         } else if open.bookmark.attempt.len() >= ACTIONS_MAX {
             "This attempt has too many actions. Undo some, or start again."
         } else {
-            let (at, before) = (at.max(played.at), open.bookmark.attempt.clone());
+            let at = at.max(played.at);
+            let before = open.bookmark.attempt.clone();
             let position = before.partition_point(|(other, _)| *other <= at);
             open.bookmark.attempt.insert(position, (at, with_links_of(&open.script, action)));
             if count_actions(&before) != count_actions(&open.bookmark.attempt) {
                 open.earlier_attempts.push(before);
             }
             // One click can bring many actions, so the next frame judges them together.
-            (open.judged_until, open.has_acted) = (None, true);
+            open.judged_until = None;
+            open.has_acted = true;
             recording.look(Some(at));
             return true;
         };
@@ -99,9 +102,11 @@ impl Learning {
         let Ok(played) = lessons::play(&open.lesson, &mut stage) else {
             return;
         };
-        let (step, attempt) = (open.step().0, &open.bookmark.attempt);
+        let step = open.step().0;
+        let attempt = &open.bookmark.attempt;
         let mut judge = judge_attempt(step, &mut stage, played.names, attempt, end);
-        let (actions, solved_at) = (count_actions(attempt), judge.solved_at);
+        let actions = count_actions(attempt);
+        let solved_at = judge.solved_at;
         let allowed = step.task.iter().flat_map(|task| &task.allowed);
         judge.view.score = Some(Score {
             actions,
@@ -141,7 +146,8 @@ impl Learning {
     }
 }
 
-/// Returns an action that cuts or repairs a link with the delays of the challenge, not with those of the page's settings.
+/// Returns an action that cuts or repairs a link with the delays of the challenge, not with those of the page's
+/// settings.
 pub(super) fn with_links_of(script: &[(Instant, UserAction)], action: &UserAction) -> UserAction {
     let UserAction::SetLink { from, to, settings } = *action else {
         return action.clone();

@@ -21,7 +21,8 @@ pub(super) struct Cues {
 impl Cues {
     /// Drops the last cue, and gives later ones this number.
     pub(super) fn renumber(&mut self, number: u32) {
-        (self.number, self.last) = (number, None);
+        self.number = number;
+        self.last = None;
     }
 
     /// Drops the last cue.
@@ -70,7 +71,8 @@ impl Learning {
 
     /// Plays what follows the shown instant of the lesson's run, unless that would answer a question.
     pub(super) fn run_on(&mut self, recording: &mut Recording) {
-        let (shown, from) = (recording.view.run, recording.shown().1);
+        let shown = recording.view.run;
+        let from = recording.shown().1;
         let open = (self.open.as_mut()).filter(|open| open.run == Some(shown) && open.open_question().is_none());
         if let Some((open, run)) = open.zip(recording.runs.get_mut(&shown)) {
             open.runs_on = true;

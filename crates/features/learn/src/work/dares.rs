@@ -25,7 +25,8 @@ impl Learning {
         self.open.as_ref().is_some_and(|open| open.lesson.is_dare())
     }
 
-    /// Shows the dare at its stop, with the stored moves if it has just been opened. With `replays`, it plays all moves again.
+    /// Shows the dare at its stop, with the stored moves if it has just been opened. With `replays`, it plays all moves
+    /// again.
     pub(super) fn show_dare(&mut self, recording: &mut Recording, replays: bool) {
         let Some(open) = &mut self.open else { return };
         if open.run.is_none()
@@ -48,7 +49,7 @@ impl Learning {
         let allows = |action| open.step().0.task.as_ref().is_some_and(|task| task.allows(action));
         let is_allowed = actions.iter().all(allows);
         let actions = actions.iter().map(|action| with_links_of(&open.script, action));
-        let actions = Vec::from_iter(actions.map(in_turn));
+        let actions: Vec<_> = actions.map(in_turn).collect();
         let Some(judge) = &mut open.judge else { return };
         let Some((score, dare)) = judge.view.score.as_mut().zip(judge.view.dare.as_ref()) else {
             return;
@@ -101,7 +102,8 @@ impl Learning {
     /// Plays the solution of the file, if it has one.
     pub(super) fn show_solution(&mut self, recording: &mut Recording) {
         let Some(open) = &mut self.open else { return };
-        let Ok(all) = Attempt::solved(&open.lesson, open.lesson.setup.seed).map(|it| it.turns().to_vec()) else {
+        let Ok(all) = Attempt::solved(&open.lesson, open.lesson.setup.seed).map(|attempt| attempt.turns().to_vec())
+        else {
             return;
         };
         if all.is_empty() {
@@ -118,7 +120,8 @@ impl Learning {
         let Ok(mut attempt) = Attempt::new(&open.lesson, open.lesson.setup.seed) else {
             return;
         };
-        let (began, is_solution) = (attempt.stands_at(), open.turns.is_solution);
+        let began = attempt.stands_at();
+        let is_solution = open.turns.is_solution;
         let taken = open.turns.all.len();
         open.turns.all.retain(|turn| attempt.take(turn.clone()));
         let is_refused = open.turns.all.len() < taken;
@@ -126,8 +129,11 @@ impl Learning {
             // A click that has changed nothing needs no undo.
             open.earlier_turns.pop();
         }
-        let (mut judge, moves, end) = (attempt.judge(), attempt.moves().to_vec(), attempt.stands_at());
-        let (actions, is_won) = (attempt.move_count(), attempt.is_won());
+        let mut judge = attempt.judge();
+        let moves = attempt.moves().to_vec();
+        let end = attempt.stands_at();
+        let actions = attempt.move_count();
+        let is_won = attempt.is_won();
         let allowed = open.step().0.task.iter().flat_map(|task| &task.allowed);
         judge.view.score = Some(Score {
             actions,
@@ -137,7 +143,8 @@ impl Learning {
             can_undo: !open.turns.all.is_empty() || !open.earlier_turns.is_empty(),
         });
         judge.view.dare.iter_mut().for_each(|dare| dare.is_solution = is_solution);
-        (open.judge, open.unseen_goal) = (Some(judge), is_won.then_some(end));
+        open.judge = Some(judge);
+        open.unseen_goal = is_won.then_some(end);
         let all = [&open.script[..], &moves, attempt.proof()].concat();
         let is_best = is_won && !is_solution && open.bookmark.best.as_ref().is_none_or(|(best, _)| actions < *best);
         if is_won && !is_solution {

@@ -89,7 +89,8 @@ impl OpenLesson {
     /// Returns a played lesson that has no run yet.
     pub(crate) fn of_played(file: LessonFile, lesson: Lesson, played: Played, bookmark: Bookmark) -> OpenLesson {
         let was_begun = bookmark.step > 0 || !bookmark.attempt.is_empty();
-        let (script, bookmark) = (bookmark.script, fitting(bookmark, &played));
+        let script = bookmark.script;
+        let bookmark = fitting(bookmark, &played);
         OpenLesson {
             file,
             par: 0,
@@ -128,7 +129,7 @@ impl OpenLesson {
 
     /// Returns the question of the shown step, unless it is answered.
     pub(crate) fn open_question(&self) -> Option<&Asked> {
-        self.step().1.asked.as_ref().filter(|_| self.answer().is_none())
+        if self.answer().is_none() { self.step().1.asked.as_ref() } else { None }
     }
 
     /// Reports whether the learner has to find an instant.
@@ -261,7 +262,8 @@ fn question(asked: &Asked, step: &PlayedStep, answer: Option<u64>) -> QuestionVi
 fn judge_instant(asked: &Asked, step: &PlayedStep, chosen: Instant) -> ReplyView {
     let distance_us = chosen.0.abs_diff(step.at.0);
     let is_right = distance_us <= NEAR.0.max(last_offered(asked, step).since(asked.at).0 / NEAR_PART);
-    let (seconds, ms) = (trace::seconds(step.at), distance_us / 1_000);
+    let seconds = trace::seconds(step.at);
+    let ms = distance_us / 1_000;
     let is_skipped = chosen.0 == u64::from(NO_ANSWER);
     let fact = match (is_right || is_skipped, chosen < step.at) {
         (true, _) => format!("It happens at {seconds}."),

@@ -55,7 +55,8 @@ impl Learning {
     }
 
     pub(crate) fn cancel_lesson_work(&mut self, recording: &mut Recording) {
-        (self.work, recording.view.panel_is_stale) = (None, true);
+        self.work = None;
+        recording.view.panel_is_stale = true;
     }
 
     /// Opens a lesson that has a line `run:`.

@@ -130,6 +130,7 @@ fn matters(event: &RunEvent) -> bool {
 /// Returns the first violation up to an instant. A replay of the tape checks nothing, so it does not find it again.
 fn violation(run: &Run, until: Instant) -> Option<RunEvent> {
     let first = run.first_violation()?;
-    let (at, text) = (first.at, first.to_string());
+    let at = first.at;
+    let text = first.to_string();
     (at <= until).then_some(RunEvent { at, what: RunEventKind::Violated { text } })
 }

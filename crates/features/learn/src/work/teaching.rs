@@ -164,11 +164,13 @@ fn run_of_draft<'a>(recording: &'a Recording, draft: &Draft) -> Option<&'a Run> 
 }
 
 fn findings_at(recording: &Recording, at: Instant) -> Findings {
-    let (run, names) = (recording.run_shown(), Names::default());
+    let run = recording.run_shown();
+    let names = Names::default();
     let from = before(at, MARGIN).max(recording.first_known(run));
     let stage =
         || task::run_to_completion(RecordedStage::new(recording.lineage(run, at).collect(), from, &Yielder::default()));
-    let (mut present, mut earlier) = (stage(), stage());
+    let mut present = stage();
+    let mut earlier = stage();
     present.skip_to(at);
     let moment = present.moment();
     // Each sentence with the time since it was last seen to be false.
@@ -187,7 +189,8 @@ fn findings_at(recording: &Recording, at: Instant) -> Findings {
         let moment = earlier.moment();
         for (age, condition, sentence) in &mut true_ones {
             if !condition.is_true(&moment, &names) {
-                (*age, sentence.truth) = (us, Truth::New);
+                *age = us;
+                sentence.truth = Truth::New;
             }
         }
     }
@@ -207,14 +210,16 @@ fn parts_of_draft(recording: &Recording, draft: &mut Draft) -> Option<Vec<SavedR
 
 /// Returns a short and a long part of a run that have all steps. Fills in what the draft needs to know of the run.
 fn parts_for(recording: &Recording, run: &Run, draft: &mut Draft) -> Option<Vec<SavedRun>> {
-    let (first, last) = (draft.steps.first()?.anchor.0, draft.steps.last()?.anchor.0);
+    let first = draft.steps.first()?.anchor.0;
+    let last = draft.steps.last()?.anchor.0;
     let run = recording.run_at(run, last);
     let (root, left) = recording.lineage(run, last).find(|(run, _)| recording.needs_its_tape(run))?;
     if root.first() > first.min(left) {
         return None;
     }
     draft.start = before(first, MARGIN).max(root.first_state().min(first));
-    let (mut asked, mut until) = (draft.start, left + MARGIN);
+    let mut asked = draft.start;
+    let mut until = left + MARGIN;
     for step in &mut draft.steps {
         let at = step.anchor.0;
         step.entry_term = term_of_lit_entry(recording, run, step);
@@ -246,7 +251,8 @@ fn before(at: Instant, by: Duration) -> Instant {
     Instant(at.0.saturating_sub(by.0))
 }
 
-/// Returns the draft with the first of these parts of a run on which it plays. Without any, it keeps the run that it has.
+/// Returns the draft with the first of these parts of a run on which it plays. Without any, it keeps the run that it
+/// has.
 async fn with_run(mut draft: Draft, parts: Vec<SavedRun>, yielder: &Yielder) -> Result<Draft, String> {
     let mut refusal = None;
     for part in parts {

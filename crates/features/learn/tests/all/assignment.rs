@@ -49,7 +49,7 @@ fn these_nodes_can_be_elected_and_these_entries_are_safe() {
     let report = given_logs::report(&given_logs::parse(typed(2)[0]).unwrap());
     assert_eq!(report.can_occur, Some(true));
     let winners = (1..).zip(&report.candidates).filter(|(_, it)| it.can_win);
-    assert_eq!(Vec::from_iter(winners.map(|(id, _)| format!("S{id}"))).join(", "), answer(2));
+    assert_eq!(winners.map(|(id, _)| format!("S{id}")).collect::<Vec<_>>().join(", "), answer(2));
     let safe = report.fates[0].iter().filter(|fate| **fate == Fate::Safe);
     assert_eq!(safe.count().to_string(), answer(3));
 }
@@ -61,7 +61,7 @@ fn the_edits_get_these_verdicts() {
         Some(Verdict::Stuck(..)) => "Stuck",
         _ => "Nothing found",
     });
-    assert_eq!(Vec::from_iter(verdicts).join(", "), answer(4));
+    assert_eq!(verdicts.collect::<Vec<_>>().join(", "), answer(4));
 }
 
 #[test]
@@ -71,5 +71,5 @@ fn these_moves_win_the_dare() {
     // This plays the solution, and fails unless it harms the client.
     check(&dare, dare.setup.seed).unwrap();
     let moves = DARE.lines().filter_map(|line| line.strip_prefix("  do: ")?.split(' ').next());
-    assert_eq!(Vec::from_iter(moves).join(", "), answer(5).to_lowercase());
+    assert_eq!(moves.collect::<Vec<_>>().join(", "), answer(5).to_lowercase());
 }

@@ -78,7 +78,8 @@ impl Learner {
 fn files() -> impl Iterator<Item = (LessonFile, Lesson)> {
     std::fs::read_dir(FOLDER).unwrap().map(|entry| {
         let path = entry.unwrap().path();
-        let (name, text) = (path.display().to_string(), std::fs::read_to_string(&path).unwrap());
+        let name = path.display().to_string();
+        let text = std::fs::read_to_string(&path).unwrap();
         let lesson = Lesson::read(&text, None).unwrap();
         (LessonFile { name, text, ..LessonFile::default() }, lesson)
     })
@@ -96,7 +97,8 @@ fn every_step_shows_the_state_in_which_its_conditions_held() {
         let is_shown =
             |position: &usize| lesson.steps[*position].task.is_none() || lesson.about.kind == LessonKind::Challenge;
         for position in (0..lesson.steps.len()).filter(is_shown) {
-            let (mut begun, mut stage) = (lesson.clone(), Simulation::new(&lesson.setup));
+            let mut begun = lesson.clone();
+            let mut stage = Simulation::new(&lesson.setup);
             begun.steps.truncate(position + 1);
             lessons::play(&begun, &mut stage).unwrap();
             learner.wants(LearnRequest::Go(position as u32));
@@ -122,7 +124,7 @@ fn every_challenge_is_solved_by_its_solution_and_the_link_opens_that_run() {
         let mut learner = Learner::open(file, Bookmark::default());
         assert_eq!(learner.best(), None);
         // One click sends all its actions before the next frame.
-        let clicks = Vec::from_iter(actions.chunk_by(|one, next| one.0 == next.0));
+        let clicks: Vec<_> = actions.chunk_by(|one, next| one.0 == next.0).collect();
         for together in &clicks {
             if lesson.is_dare() {
                 learner.wants(LearnRequest::Move(together.iter().map(|(_, it)| it.clone()).collect()));
@@ -183,10 +185,14 @@ fn a_question_hides_its_future_and_an_instant_counts_if_it_is_near() {
 #[test]
 fn a_click_on_a_mark_or_a_bar_chooses_the_instant_if_a_question_asks_for_one() {
     let mut learner = Learner::open(file("when-the-leader-fails"), Bookmark::default());
-    let (width, height, ratio) = (900.0, 360.0, 1.0);
+    let width = 900.0;
+    let height = 360.0;
+    let ratio = 1.0;
     learner.sends(ToRecorder::Timeline(Gesture::Size { width, height, ratio }));
     learner.wants(LearnRequest::Go(3));
-    let (first, pointer, whole) = (learner.shown().at, 1, true);
+    let first = learner.shown().at;
+    let pointer = 1;
+    let whole = true;
     learner.page.recording.paint(&mut Svg::new(width, height));
     let mut chosen = Vec::new();
     // These clicks are on the row of Node 1, after the question's instant.
@@ -196,7 +202,7 @@ fn a_click_on_a_mark_or_a_bar_chooses_the_instant_if_a_question_asks_for_one() {
             learner.page.receive(ToRecorder::Timeline(gesture));
         }
         let said = learner.page.frame();
-        chosen.extend(said.iter().filter_map(|it| match it {
+        chosen.extend(said.iter().filter_map(|message| match message {
             FromRecorder::Chosen(Some((title, _))) => Some(title.clone()),
             _ => None,
         }));
@@ -227,7 +233,8 @@ fn a_branch_of_the_learner_outlasts_other_steps_and_the_lesson() {
 #[test]
 fn a_wrong_file_is_refused_with_its_line_and_the_open_lesson_stays() {
     let mut learner = Learner::open(file("figure-8"), Bookmark::default());
-    let (before, mut dead) = (learner.view.clone(), file("figure-8"));
+    let before = learner.view.clone();
+    let mut dead = file("figure-8");
     dead.text = "title: Dead\nstep: One\nwait: a node leads".to_owned();
     learner.wants(LearnRequest::Open(dead, Bookmark::default()));
     assert!(learner.notices[0].contains("line 3"), "{:?}", learner.notices);
@@ -240,7 +247,7 @@ fn a_wrong_file_gets_an_answer_without_a_card() {
     let broken = LessonFile { text: "titel: Dead".to_owned(), ..file("figure-8") };
     page.receive(ToRecorder::Learn(LearnRequest::Describe(broken)));
     let said = page.frame();
-    assert!(said.iter().any(|it| matches!(it, FromRecorder::Learn(LearnReport::Card(_, None)))));
+    assert!(said.iter().any(|message| matches!(message, FromRecorder::Learn(LearnReport::Card(_, None)))));
     assert_eq!(notices(&said).len(), 1);
 }
 
@@ -250,7 +257,8 @@ fn after_a_change_of_its_script_a_finished_lesson_stays_so_and_another_says_that
     let steps = learner.view.about.steps;
     for step in 1..steps {
         learner.wants(LearnRequest::Go(step));
-        let (bookmark, is_last) = (learner.view.bookmark.clone(), step == steps - 1);
+        let bookmark = learner.view.bookmark.clone();
+        let is_last = step == steps - 1;
         assert!(!Learner::open(file("figure-8"), bookmark.clone()).view.has_changed);
         let mut later = Learner::open(file("figure-8"), Bookmark { script: bookmark.script ^ 1, ..bookmark });
         let Bookmark { step, is_finished, .. } = later.view.bookmark;
@@ -303,7 +311,7 @@ fn the_past_remembers_what_a_crashed_leader_had_committed() {
     let mut learner = Learner::open(file("figure-7"), Bookmark::default());
     let known = |shown: &Shown| {
         let of_nodes = shown.nodes.iter().map(|node| node.committed);
-        of_nodes.chain(shown.nodes.iter().flat_map(|node| &node.status).map(|it| it.commit_index)).max()
+        of_nodes.chain(shown.nodes.iter().flat_map(|node| &node.status).map(|status| status.commit_index)).max()
     };
     let before = known(learner.shown());
     (1..=7).for_each(|node| learner.crashes(node));

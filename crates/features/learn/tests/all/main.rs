@@ -1,4 +1,5 @@
-//! The integration tests of this crate, in one program: each further program would be linked with all dependencies again.
+//! The integration tests of this crate, in one program: each further program would be linked with all dependencies
+//! again.
 
 mod assignment;
 mod learning;

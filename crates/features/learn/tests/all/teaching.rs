@@ -103,7 +103,8 @@ fn an_unfinished_step_is_saved_on_a_page_that_never_had_its_run() {
 
 #[test]
 fn a_lesson_that_is_written_over_an_edited_run_has_its_edits() {
-    let (mut page, edit) = (Page::new(5, 0), "copies_needed = 1");
+    let mut page = Page::new(5, 0);
+    let edit = "copies_needed = 1";
     page.open("edited.txt", SCRIPTED.replace("do:", &format!("edit: {edit}\ndo:")).into_bytes());
     let edits = open_read(&mut page).edits;
     assert_eq!(edits, trace::edits::parse(edit).unwrap());
@@ -155,9 +156,11 @@ fn a_branch_answers_its_question_and_hides_the_answer_until_then() {
 fn the_run_fills_in_a_role_and_a_wrong_choice_gets_its_reply() {
     let mut teacher = Page::after(4);
     let (mut step, found) = step_at(&mut teacher, 2_345_678);
-    (step.caption, step.question) = ("Node {the leader}".to_owned(), "Really?".to_owned());
+    step.caption = "Node {the leader}".to_owned();
+    step.question = "Really?".to_owned();
     step.asks_for = Some(AnswerKind::Choice);
-    let (right, wrong) = (found.sentences.first().unwrap(), found.sentences.last().unwrap());
+    let right = found.sentences.first().unwrap();
+    let wrong = found.sentences.last().unwrap();
     step.choices = vec![("Yes".to_owned(), right.clone()), ("No\nLook again.".to_owned(), wrong.clone())];
     let (mut page, view) = learner(&checked(&mut teacher, vec![step]));
     assert_eq!(view.question.unwrap().choices, ["Yes", "No"]);
@@ -177,17 +180,23 @@ fn odd_text_stays_text_and_each_offered_sentence_is_judged_alike_for_the_learner
     let mut teacher = Page::after(4);
     let (mut step, found) = step_at(&mut teacher, 2_345_678);
     let odd = ["{the boss} {{ } { {the term", "step: two", "# <b>選挙</b>", "do: crash all"];
-    (step.title, step.caption, step.question) = (odd.join("\n"), odd.join("\r\n\r"), odd.join("\r"));
+    step.title = odd.join("\n");
+    step.caption = odd.join("\r\n\r");
+    step.question = odd.join("\r");
     step.asks_for = Some(AnswerKind::Choice);
-    step.choices = found.sentences.iter().map(|it| (odd[0].to_owned(), it.clone())).collect();
-    (step.lights.nodes, step.lights.entry) = (vec![NodeId(2)], Some((NodeId(1), LogIndex(3))));
+    step.choices = found.sentences.iter().map(|sentence| (odd[0].to_owned(), sentence.clone())).collect();
+    step.lights.nodes = vec![NodeId(2)];
+    step.lights.entry = Some((NodeId(1), LogIndex(3)));
     let (mut page, _) = learner(&checked(&mut teacher, vec![step]));
     let view = learn(&mut page, LearnRequest::Answer(0));
     let question = view.question.unwrap();
     assert_eq!((view.title, question.text), (odd.join(" "), odd.join(" ")));
     assert_eq!(view.captions, odd);
     assert_eq!((view.lights.nodes, view.lights.entry.unwrap().1), (vec![NodeId(2)], LogIndex(3)));
-    assert_eq!(question.reply.unwrap().right.len(), found.sentences.partition_point(|it| it.truth != Truth::False));
+    assert_eq!(
+        question.reply.unwrap().right.len(),
+        found.sentences.partition_point(|sentence| sentence.truth != Truth::False)
+    );
 
     page.act(UserAction::Crash(NodeId(1)));
     learn(&mut page, LearnRequest::Close);

@@ -61,8 +61,11 @@ fn add_card(name: String, about: Option<About>) {
     if names().last() == Some(&name) {
         has_all_cards().set(true);
     }
-    if let Some(about) = about.filter(|_| card(&name).is_none()) {
-        let (bookmark, still) = (ArcRwSignal::new(bookmark(&name)), ArcRwSignal::new(None));
+    if card(&name).is_none()
+        && let Some(about) = about
+    {
+        let bookmark = ArcRwSignal::new(bookmark(&name));
+        let still = ArcRwSignal::new(None);
         all().write().push(Card { name, about, bookmark, still });
     }
 }
@@ -70,7 +73,9 @@ fn add_card(name: String, about: Option<About>) {
 /// Asks the recorder for the picture of a card, unless it has arrived.
 pub(crate) fn ask_for_still(card: &Card) {
     let file = FILES.with_borrow(|files| files.iter().find(|file| file.name == card.name).cloned());
-    if let Some(file) = file.filter(|_| card.still.read_untracked().is_none()) {
+    if card.still.read_untracked().is_none()
+        && let Some(file) = file
+    {
         send(LearnRequest::Picture(file));
     }
 }
@@ -86,10 +91,12 @@ pub(crate) fn has_bookmarks() -> bool {
     Store::Local.has_key_with(&key(""))
 }
 
-/// Returns the files of the gallery with their bookmarks, and fetches them the first time. Returns `None` if they do not arrive.
+/// Returns the files of the gallery with their bookmarks, and fetches them the first time. Returns `None` if they do
+/// not arrive.
 async fn files() -> Option<Vec<(LessonFile, Bookmark)>> {
     if FILES.with_borrow(Vec::is_empty) {
-        let (originals, language) = (bundle("en").await?, site_files::language());
+        let originals = bundle("en").await?;
+        let language = site_files::language();
         let translated = if language == "en" { None } else { bundle(&language).await };
         let files = originals.into_iter().map(|(name, text)| LessonFile {
             translation: (translated.iter().flatten()).find_map(|(other, text)| (*other == name).then(|| text.clone())),

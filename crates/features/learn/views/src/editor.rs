@@ -29,8 +29,8 @@ pub(crate) fn LessonEditor() -> impl IntoView {
     }
     list(Box::new(|| {
         let is_shown =
-            with_editor(|it| it.is_open) && learning().lesson.read().is_none() && !learning().is_opening.get();
-        Vec::from_iter(is_shown.then(|| item(String::new(), panel)))
+            with_editor(|editor| editor.is_open) && learning().lesson.read().is_none() && !learning().is_opening.get();
+        is_shown.then(|| item(String::new(), panel)).into_iter().collect()
     }))
 }
 
@@ -41,7 +41,7 @@ fn panel() -> impl IntoView {
         gallery::focus_button();
     });
     let content = list(Box::new(|| {
-        vec![match with_editor(|it| Some((it.form.as_ref()?.step.anchor, it.other_changes))) {
+        vec![match with_editor(|editor| Some((editor.form.as_ref()?.step.anchor, editor.other_changes))) {
             Some(((at, hash), changes)) => item(format!("{} {hash} {changes}", at.0), form::form),
             None => item(String::new(), overview),
         }]
@@ -54,7 +54,7 @@ fn panel() -> impl IntoView {
                     class="fold"
                     aria-label="Show the text of the lesson"
                     aria-expanded=move || pressed(!is_folded.get())
-                    on:click=act(move || is_folded.update(|it| *it = !*it))
+                    on:click=act(move || is_folded.update(|is_folded| *is_folded = !*is_folded))
                 ></button>
                 <button aria-label="Close the editor" title="Your draft is kept" on:click=close>
                     "×"
@@ -62,7 +62,7 @@ fn panel() -> impl IntoView {
             </div>
             {content}
             <p class="editor-refusal" role="alert">
-                {|| with_editor(|it| it.refusal.clone())}
+                {|| with_editor(|editor| editor.refusal.clone())}
             </p>
         </section>
     }
@@ -70,7 +70,7 @@ fn panel() -> impl IntoView {
 
 fn overview() -> impl IntoView {
     let titled = widgets::on(|event: web_sys::Event| send(EditorCommand::SetTitle(event_target_value(&event))));
-    let steps = list(Box::new(|| with_editor(|it| it.draft.steps.iter().enumerate().map(row).collect())));
+    let steps = list(Box::new(|| with_editor(|editor| editor.draft.steps.iter().enumerate().map(row).collect())));
     let preview = |draft| {
         send(Command::SendMotionPreference);
         TeachRequest::Preview(draft)
@@ -96,7 +96,7 @@ fn overview() -> impl IntoView {
                     type="text"
                     name="lesson-title"
                     maxlength="120"
-                    prop:value=|| with_editor(|it| it.draft.title.clone())
+                    prop:value=|| with_editor(|editor| editor.draft.title.clone())
                     on:input=titled
                 />
             </label>
@@ -128,7 +128,7 @@ fn overview() -> impl IntoView {
         <div class="lesson-foot">
             <button
                 data-do="draft-undo"
-                disabled=|| with_editor(|it| it.earlier.is_empty())
+                disabled=|| with_editor(|editor| editor.earlier.is_empty())
                 on:click=act(|| send(EditorCommand::Undo))
             >
                 "Undo"
@@ -142,7 +142,7 @@ fn overview() -> impl IntoView {
 }
 
 fn has_no_step() -> Flag {
-    Box::new(|| with_editor(|it| it.draft.steps.is_empty()))
+    Box::new(|| with_editor(|editor| editor.draft.steps.is_empty()))
 }
 
 fn draft_button(name: &'static str, label: &'static str, request: fn(Draft) -> TeachRequest) -> AnyView {
@@ -159,7 +159,9 @@ fn draft_button(name: &'static str, label: &'static str, request: fn(Draft) -> T
 }
 
 fn row((position, step): (usize, &DraftStep)) -> Item {
-    let (at, title, number) = (clock(step.anchor.0), step.title.clone(), position + 1);
+    let at = clock(step.anchor.0);
+    let title = step.title.clone();
+    let number = position + 1;
     item(format!("{position} {at} {title}"), move || {
         view! {
             <li>

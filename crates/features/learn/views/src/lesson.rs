@@ -253,7 +253,8 @@ fn is_rule_off() -> bool {
     model.panel().ablation.rules != Rules::default()
 }
 
-/// Reports whether a challenge shows a goal that is not reached. The recorder knows of a solution before it has played it.
+/// Reports whether a challenge shows a goal that is not reached. The recorder knows of a solution before it has played
+/// it.
 fn awaits_goal(view: &LessonView) -> bool {
     let is_open = |task: &TaskView| task.score.is_some() && (task.reached as usize) < task.goals.len();
     view.task.as_ref().is_some_and(is_open)
@@ -300,7 +301,8 @@ fn turn(by: i32) {
     }
 }
 
-/// Returns the edits of the step, its question or task, and its captions. The reason for the win of a dare comes before the moves.
+/// Returns the edits of the step, its question or task, and its captions. The reason for the win of a dare comes before
+/// the moves.
 fn parts(view: &LessonView, best: Option<&Solution>) -> Vec<Item> {
     let mut parts = Vec::from_iter(edited_lines::lines(view));
     parts.extend(view.question.iter().flat_map(question::parts));

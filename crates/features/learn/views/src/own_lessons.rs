@@ -85,7 +85,8 @@ pub(crate) fn teach(request: TeachRequest) {
     send(EditorCommand::Ask(request));
 }
 
-/// Copies the link with these Base64 characters, or has the person copy it. A lesson that is too long has no Base64 characters.
+/// Copies the link with these Base64 characters, or has the person copy it. A lesson that is too long has no Base64
+/// characters.
 pub(crate) fn copy_lesson_link(base64: Option<String>, purpose: LinkUse) {
     let Some(base64) = base64 else {
         clipboard::release();

@@ -110,7 +110,7 @@ mod tests {
         let decoded = |text: &str| text.replace('+', " ").replace("%2B", "+").replace("%26", "&");
         let fields = query.split('&').filter(|field| !field.is_empty());
         let pairs = fields.map(|field| field.split_once('=').unwrap_or((field, "")));
-        wish(&Vec::from_iter(pairs.map(|(name, value)| (decoded(name), decoded(value)))))
+        wish(&pairs.map(|(name, value)| (decoded(name), decoded(value))).collect::<Vec<_>>())
     }
 
     #[test]

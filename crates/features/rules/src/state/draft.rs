@@ -74,7 +74,8 @@ impl Draft {
     /// # Errors
     /// The text is no body for this line.
     pub fn edit(&self, line: Line) -> Result<Edit, Mistake> {
-        let (typed, head) = (self.text(line), [line.name(), " = "].concat());
+        let typed = self.text(line);
+        let head = [line.name(), " = "].concat();
         // A person may paste a whole edit, as the page and `ftq edit` print it.
         let after_name = typed.trim_start().strip_prefix(line.name()).map(str::trim_start);
         let body = after_name.and_then(|rest| rest.strip_prefix('=')).unwrap_or(&typed);

@@ -1,4 +1,5 @@
-//! What the sheet *Rules* says about each line of Raft, beyond what the core says: its group, its arguments, and some changes.
+//! What the sheet *Rules* says about each line of Raft, beyond what the core says: its group, its arguments, and some
+//! changes.
 
 use raft_core::Line;
 

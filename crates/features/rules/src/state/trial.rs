@@ -24,7 +24,8 @@ pub struct Trial {
     pub verdict: Option<ChangeVerdict>,
     /// The wall time until this kind of answer was known, in milliseconds.
     pub took_ms: u32,
-    /// The newest run of the recorder when the page first sent it a run of this trial. Only later ones can be of this trial.
+    /// The newest run of the recorder when the page first sent it a run of this trial. Only later ones can be of this
+    /// trial.
     pub opened_after: Option<RunId>,
 }
 
@@ -45,7 +46,7 @@ impl Trial {
     /// Returns the change as an address has it: the edits as a person types them, or the name of the switch.
     pub fn change_text(&self) -> String {
         match &self.change {
-            ChangeOfRaft::Edits(edits) => Vec::from_iter(edits.all().iter().map(trace::edits::text)).join("; "),
+            ChangeOfRaft::Edits(edits) => edits.all().iter().map(trace::edits::text).collect::<Vec<_>>().join("; "),
             ChangeOfRaft::Without(rule) => rule.name().to_owned(),
         }
     }
@@ -76,7 +77,7 @@ impl Trial {
 
     /// Says what the answer means, and what it does not.
     pub fn meaning(&self) -> &'static str {
-        match self.verdict.as_ref().map(|it| (it.kind, it.run.is_some())) {
+        match self.verdict.as_ref().map(|verdict| (verdict.kind, verdict.run.is_some())) {
             None | Some((VerdictKind::Unsafe, _)) => "",
             Some((VerdictKind::Stuck, _)) => "A running majority gets nothing done, although Raft would:",
             Some((VerdictKind::NothingFound, false)) => {
@@ -148,7 +149,8 @@ impl Trial {
 
 /// Says what a search of all states has covered, in three parts: its start, its reach, and its bounds.
 pub fn coverage(search: &SearchedStates) -> [String; 3] {
-    let ([terms, commands, restarts, messages], states) = (search.bounds, grouped(search.states));
+    let [terms, commands, restarts, messages] = search.bounds;
+    let states = grouped(search.states);
     let reach = match search.steps {
         Some(steps) => format!("all runs of up to {steps} steps, {states} states"),
         None => format!("all runs, {states} states"),

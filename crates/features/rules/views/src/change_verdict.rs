@@ -50,7 +50,8 @@ pub(crate) fn address_of_shown_trial() -> Option<(String, &'static str)> {
 fn shown_change(model: &Model) -> Option<(ChangeOfRaft, bool)> {
     signals().panel.track();
     signals().changes.track();
-    let (panel, edits) = (model.panel(), &model.panel().ablation.edits);
+    let panel = model.panel();
+    let edits = &model.panel().ablation.edits;
     let found = with_trial(|trial| trial.is_shown(panel).then(|| (trial.change.clone(), true)));
     let edited = || (!edits.is_empty()).then(|| (ChangeOfRaft::Edits(edits.clone()), false));
     let is_linked = model.shared_run().is_some() && model.shown_run() != LIVE;
@@ -58,15 +59,16 @@ fn shown_change(model: &Model) -> Option<(ChangeOfRaft, bool)> {
         [rule] if is_linked => Some((ChangeOfRaft::Without(rule), false)),
         _ => None,
     };
-    found.or_else(edited).or_else(switched).filter(|_| !model.shows_lesson())
+    if model.shows_lesson() { None } else { found.or_else(edited).or_else(switched) }
 }
 
 /// Returns the search and its answer, in place of the sheet's rows.
 pub(super) fn in_sheet() -> AnyView {
     let change = Memo::new(|_| with_trial(|trial| Some(trial.change.clone())));
     let searched = Memo::new(|_| with_trial(|trial| trial.verdict.as_ref()?.searched.clone()));
-    let is_about_cost =
-        move || with_trial(|trial| trial.verdict.as_ref().is_some_and(|it| it.kind == VerdictKind::NothingFound));
+    let is_about_cost = move || {
+        with_trial(|trial| trial.verdict.as_ref().is_some_and(|verdict| verdict.kind == VerdictKind::NothingFound))
+    };
     let refusal: Text = Box::new(|| with_sheet(|sheet| sheet.refusal.clone()));
     let again = act(|| open::rows(None));
     view! {
@@ -117,7 +119,7 @@ pub(crate) fn RunVerdict() -> impl IntoView {
     let shown = Memo::new(|_| shown_change(&model()));
     let is_watched = Memo::new(move |_| {
         signals().side_tab.get() == SideTab::Story
-            && shown.with(|it| it.as_ref().is_some_and(|(_, is_found)| *is_found))
+            && shown.with(|shown| shown.as_ref().is_some_and(|(_, is_found)| *is_found))
     });
     Effect::new(move || {
         // The sheet has closed, and had the focus.
@@ -149,7 +151,9 @@ pub(crate) fn RunVerdict() -> impl IntoView {
                     </button>
                     <button
                         class="bounds-link"
-                        hidden=trial_flag(|trial| trial.verdict.as_ref().is_none_or(|it| it.searched.is_none()))
+                        hidden=trial_flag(|trial| {
+                            trial.verdict.as_ref().is_none_or(|verdict| verdict.searched.is_none())
+                        })
                         on:click=details
                     >
                         "What was tried"
@@ -234,7 +238,7 @@ pub(crate) fn RunActions() -> impl IntoView {
 fn change_again(change: ChangeOfRaft, _: bool) {
     match change {
         ChangeOfRaft::Edits(edits) => {
-            let texts = Vec::from_iter(edits.all().iter().map(trace::edits::text));
+            let texts: Vec<_> = edits.all().iter().map(trace::edits::text).collect();
             open::rows(Some(texts.join("; ")));
         }
         ChangeOfRaft::Without(rule) => open::row(Row::Switch(rule)),
@@ -249,7 +253,7 @@ fn try_it(change: ChangeOfRaft, is_found: bool) {
         Some(verdict) => (verdict.run.map_or(USUAL_NODES, |run| run.nodes), verdict.kind == VerdictKind::Stuck),
         None => {
             let violation = model().panel().verdict.violation.clone();
-            let is_stuck = violation.is_some_and(|it| it.guarantee == Guarantee::CommitsInTime);
+            let is_stuck = violation.is_some_and(|violation| violation.guarantee == Guarantee::CommitsInTime);
             (model().shown().nodes().count() as u8, is_stuck)
         }
     };
@@ -266,8 +270,8 @@ fn headline() -> AnyView {
         }
         .to_owned()
     });
-    let (answer, comparison) =
-        (trial_text(|trial| trial.headline().to_owned()), trial_text(|trial| trial.comparison().to_owned()));
+    let answer = trial_text(|trial| trial.headline().to_owned());
+    let comparison = trial_text(|trial| trial.comparison().to_owned());
     view! {
         <h3 class="change-answer">
             <span class=class>{answer}</span>
@@ -281,7 +285,7 @@ fn headline() -> AnyView {
 fn code(change: ChangeOfRaft) -> AnyView {
     match change {
         ChangeOfRaft::Edits(edits) => {
-            let lines = Vec::from_iter(edits.all().iter().map(trace::edits::text)).join("\n");
+            let lines = edits.all().iter().map(trace::edits::text).collect::<Vec<_>>().join("\n");
             view! {
                 <code class="change-code" lang="en">
                     {lines}
@@ -297,7 +301,7 @@ fn code(change: ChangeOfRaft) -> AnyView {
 
 fn meaning() -> AnyView {
     let condition = trial_text(|trial| {
-        let condition = trial.verdict.as_ref().and_then(|it| it.condition.clone());
+        let condition = trial.verdict.as_ref().and_then(|verdict| verdict.condition.clone());
         condition.unwrap_or_default()
     });
     let meaning = trial_text(|trial| trial.meaning().to_owned());
@@ -354,7 +358,7 @@ fn costs(all: &[ChangeCost]) -> AnyView {
             </tr>
         }
     };
-    let rows = Vec::from_iter(all.iter().filter(differs).map(row));
+    let rows: Vec<_> = all.iter().filter(differs).map(row).collect();
     if all.is_empty() {
         return ().into_any();
     }
@@ -393,7 +397,8 @@ fn bounds(searched: &SearchedRuns) -> AnyView {
             </li>
         }
     };
-    let (plays, seeds) = (grouped(searched.plays), grouped(searched.seeds));
+    let plays = grouped(searched.plays);
+    let seeds = grouped(searched.seeds);
     view! {
         <h4>"What was tried"</h4>
         <ul>

@@ -1,4 +1,5 @@
-//! The row of one line of Raft: its question and its body. Unfolded, it has the field for an edit, and leads to the line's uses.
+//! The row of one line of Raft: its question and its body. Unfolded, it has the field for an edit, and leads to the
+//! line's uses.
 
 use leptos::html::Textarea;
 use leptos::prelude::*;
@@ -36,7 +37,8 @@ pub(super) fn line_row(line: Line) -> AnyView {
 }
 
 fn editor(line: Line) -> AnyView {
-    let (field, help) = (NodeRef::<Textarea>::new(), help(line));
+    let field = NodeRef::<Textarea>::new();
+    let help = help(line);
     let mistake = Memo::new(move |_| with_draft(|draft| draft.edit(line).err()));
     let is_wrong: Text = Box::new(move || pressed(widgets::current(mistake).is_some()));
     let is_unchanged: Flag = Box::new(move || !with_draft(|draft| draft.is_changed(line)));

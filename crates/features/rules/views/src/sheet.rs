@@ -65,7 +65,8 @@ fn follow_row(shows_trial: Memo<Option<bool>>) {
 fn reveal_row() {
     const MARGIN_PX: f64 = 12.0;
     if let Some((list, row)) = browser::find(".rule-rows").zip(browser::find(".rule-row:has([aria-expanded=true])")) {
-        let (frame, own) = (list.get_bounding_client_rect(), row.get_bounding_client_rect());
+        let frame = list.get_bounding_client_rect();
+        let own = row.get_bounding_client_rect();
         let below = (own.bottom() + MARGIN_PX - frame.bottom()).max(0.0);
         list.scroll_by_with_x_and_y(0.0, below.min(own.top() - frame.top()));
     }

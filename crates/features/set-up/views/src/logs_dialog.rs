@@ -1,4 +1,5 @@
-//! The dialog *Set up logs*: a person types logs, and reads whether they can occur, what is safe, and who can be elected.
+//! The dialog *Set up logs*: a person types logs, and reads whether they can occur, what is safe, and who can be
+//! elected.
 
 mod entries;
 mod votes;
@@ -155,8 +156,10 @@ fn save_page() {
 /// The dialog.
 #[component]
 pub(super) fn GivenLogsDialog() -> impl IntoView {
-    let examples = EXAMPLES
-        .map(|(name, text)| view! { <button on:click=act(move || change(LogsCommand::Replace(text.to_owned())))>{name}</button> });
+    let examples = EXAMPLES.map(|(name, text)| {
+        let replace = act(move || change(LogsCommand::Replace(text.to_owned())));
+        view! { <button on:click=replace>{name}</button> }
+    });
     let typed = widgets::on(|event: web_sys::Event| change(LogsCommand::Type(event_target_value(&event))));
     // A reload must not open the dialog again.
     let closed = widgets::on(|_: web_sys::Event| {
@@ -186,7 +189,7 @@ pub(super) fn GivenLogsDialog() -> impl IntoView {
                 </div>
                 <button
                     data-do="undo-logs"
-                    disabled=|| with_setup(|it| it.earlier.is_empty())
+                    disabled=|| with_setup(|setup| setup.earlier.is_empty())
                     on:click=act(|| change(LogsCommand::Undo))
                 >
                     "Undo"
@@ -203,11 +206,11 @@ pub(super) fn GivenLogsDialog() -> impl IntoView {
                         autocapitalize="off"
                         aria-describedby="logs-refusal"
                         aria-invalid=|| is_outdated().to_string()
-                        prop:value=|| with_setup(|it| it.text.clone())
+                        prop:value=|| with_setup(|setup| setup.text.clone())
                         on:input=typed
                     ></textarea>
                     <p id="logs-refusal" class="refused" role="status">
-                        {|| with_setup(|it| it.refusal.clone())}
+                        {|| with_setup(|setup| setup.refusal.clone())}
                     </p>
                     <p class="hint">
                         <span>"After a log, you can add:"</span>
@@ -222,9 +225,9 @@ pub(super) fn GivenLogsDialog() -> impl IntoView {
                 <div class="setup-answers" hidden=unless(|_| true) inert=is_outdated>
                     <section class="setup-verdict">
                         <div role="status">
-                            <h3 class=report_text(move |it| {
-                                verdict(it).0.to_owned()
-                            })>{report_text(move |it| verdict(it).1.to_owned())}</h3>
+                            <h3 class=report_text(move |report| {
+                                verdict(report).0.to_owned()
+                            })>{report_text(move |report| verdict(report).1.to_owned())}</h3>
                             <p>{report_text(|report| report.why.clone())}</p>
                         </div>
                         <button data-do="logs-history" hidden=unless(has_run) on:click=act(|| run(LogsRun::History))>

@@ -6,7 +6,8 @@ use story::cluster::{Cluster, Node};
 
 use super::{Colour, Figure, LETTER_WIDTH, Translate};
 
-/// The height of a row and of the line above the rows, and the widths of a node's number and of its state. In sizes of the font.
+/// The height of a row and of the line above the rows, and the widths of a node's number and of its state. In sizes of
+/// the font.
 const ROW: f64 = 1.8;
 const HEAD: f64 = 1.4;
 const NUMBER: f64 = 2.1;
@@ -82,7 +83,8 @@ impl Logs<'_> {
         );
         let pixels = |tenths: u32| f64::from(tenths) * em / 10.0;
         let first = left + names + pixels(table.fold_width);
-        let (mut x, head) = (first, top + HEAD * em / 2.0);
+        let mut x = first;
+        let head = top + HEAD * em / 2.0;
         for (index, width) in &table.indexes {
             figure.add_mark((x + pixels(*width - 3) / 2.0, head), em, Colour::Dim, index.to_string());
             x += pixels(*width);
@@ -131,7 +133,8 @@ impl Logs<'_> {
     }
 
     fn draw_cell(&self, figure: &mut Figure, cell: &Cell, (x, y): (f64, f64), width: f64) {
-        let (em, colour) = (self.em, cell.term.map_or(Colour::Dim, Colour::Term));
+        let em = self.em;
+        let colour = cell.term.map_or(Colour::Dim, Colour::Term);
         figure.add_box([x, y - 0.68 * em, width, 1.36 * em], 0.3 * em, colour, cell.is_committed);
         let sign = match &cell.content {
             Content::InSnapshot => return,

@@ -26,12 +26,15 @@ pub fn strip(frames: &[(impl Clone + Into<Option<Claim>>, Still)], detail: Detai
     let frame_px = if are_short { 0.8 * FRAME_PX } else { FRAME_PX };
     let columns = if frames.len() == 4 { 2 } else { frames.len().clamp(1, 3) };
     let width = GAP_PX + columns as f64 * (frame_px + GAP_PX);
-    let (mut figure, mut top, mut letters) = (Figure::default(), GAP_PX, 'a'..);
+    let mut figure = Figure::default();
+    let mut top = GAP_PX;
+    let mut letters = 'a'..;
     let mut before: Option<Cluster> = None;
     for row in frames.chunks(columns) {
         let mut bottom = top;
         for (column, ((claim, still), letter)) in row.iter().zip(letters.by_ref()).enumerate() {
-            let (left, cluster) = (GAP_PX + column as f64 * (frame_px + GAP_PX), still.cluster());
+            let left = GAP_PX + column as f64 * (frame_px + GAP_PX);
+            let cluster = still.cluster();
             let claim: Option<Claim> = claim.clone().into();
             let logs = Logs {
                 cluster: &cluster,
@@ -42,16 +45,19 @@ pub fn strip(frames: &[(impl Clone + Into<Option<Claim>>, Still)], detail: Detai
                 em: FONT_PX,
             };
             logs.draw(&mut figure, (left, top), frame_px, translate);
-            let (below, indent) = (top + logs.height() + LINE_PX / 3.0, 2.1 * FONT_PX);
+            let below = top + logs.height() + LINE_PX / 3.0;
+            let indent = 2.1 * FONT_PX;
             figure.add_mark((left + FONT_PX, below + LINE_PX / 2.0), FONT_PX, Colour::Ink, format!("({letter})"));
             let mut sentences = match claim {
                 Some(claim) => vec![claim.to_string()],
                 None => vec![format!("{}:", still.shown.at), format!("{}.", headline(&cluster))],
             };
-            if let Some(before) = before.as_ref().filter(|_| detail == Detail::Terms) {
+            if detail == Detail::Terms
+                && let Some(before) = before.as_ref()
+            {
                 sentences.extend(news(before, &cluster));
             }
-            let caption = Vec::from_iter(sentences.iter().map(|it| translate(it))).join(" ");
+            let caption = sentences.iter().map(|sentence| translate(sentence)).collect::<Vec<_>>().join(" ");
             before = Some(cluster);
             bottom =
                 bottom.max(paragraph(&mut figure, (left + indent, below), frame_px - indent, Colour::Ink, &caption));
@@ -64,7 +70,7 @@ pub fn strip(frames: &[(impl Clone + Into<Option<Claim>>, Still)], detail: Detai
         (detail == Detail::Terms).then_some("Each entry shows its term, below its index."),
         frames.first().and_then(|(_, still)| still.label.as_deref()),
     ];
-    let notes = Vec::from_iter(notes.into_iter().flatten().map(translate)).join(" ");
+    let notes = notes.into_iter().flatten().map(translate).collect::<Vec<_>>().join(" ");
     let height = paragraph(&mut figure, (GAP_PX, top), width - 2.0 * GAP_PX, Colour::Dim, &notes) + GAP_PX;
     figure.size = (width, height);
     figure.add_box([0.0, 0.0, width, height], 0.0, Colour::Panel, true);
@@ -104,13 +110,14 @@ fn first_new(before: &Cluster, now: &Cluster) -> Option<(LogIndex, Term)> {
         let known = before.node(node.id)?.snapshot_index.max(node.snapshot_index);
         let index = (known.0 + 1..=node.last_index().0)
             .map(LogIndex)
-            .find(|it| term_on(before, node.id, *it) != term_on(now, node.id, *it))?;
+            .find(|index| term_on(before, node.id, *index) != term_on(now, node.id, *index))?;
         Some((index, term_on(now, node.id, index)?))
     };
     now.nodes().filter_map(of_node).min()
 }
 
-/// Returns the entry that this new entry has replaced on most nodes between two instants, and the number of these nodes.
+/// Returns the entry that this new entry has replaced on most nodes between two instants, and the number of these
+/// nodes.
 fn overwritten(before: &Cluster, now: &Cluster, index: LogIndex, new: Term) -> Option<(Term, usize)> {
     let replaced = |node: &Node| {
         term_on(before, node.id, index).filter(|old| *old != new && term_on(now, node.id, index) == Some(new))
@@ -120,12 +127,14 @@ fn overwritten(before: &Cluster, now: &Cluster, index: LogIndex, new: Term) -> O
     counted.max_by_key(|(_, count)| *count)
 }
 
-/// Returns sentences about the first entry that has reached further nodes between two instants, and about the one that it has replaced.
+/// Returns sentences about the first entry that has reached further nodes between two instants, and about the one that
+/// it has replaced.
 fn news(before: &Cluster, now: &Cluster) -> Vec<String> {
     let Some((index, term)) = first_new(before, now) else {
         return Vec::new();
     };
-    let (count, all) = (copies(now, index, term), now.members_only().count());
+    let count = copies(now, index, term);
+    let all = now.members_only().count();
     let mut sentences = vec![format!("Entry {index} of {term} is in {count} of {all} logs.")];
     let knows_commit = |node: &Node| node.last_committed() >= index && term_on(now, node.id, index) == Some(term);
     let has_later_commit = now.nodes().any(|node| term_on(now, node.id, node.last_committed()) > Some(term));
@@ -149,7 +158,8 @@ fn is_majority_overwritten(before: &Cluster, now: &Cluster) -> bool {
     lost.is_some_and(|(_, count)| 2 * count > now.members_only().count())
 }
 
-/// Returns the positions of the frames that tell most: one for each state of the logs. If these are too many, the last of each term stays.
+/// Returns the positions of the frames that tell most: one for each state of the logs. If these are too many, the last
+/// of each term stays.
 pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
     type End = (LogIndex, Option<Term>);
     let end = |node: &Node| (node.last_index(), node.log.last().map(|entry| entry.term));
@@ -176,7 +186,7 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
     };
     let mut points: Vec<_> = all.chunk_by(|one, next| one.1 == next.1).filter_map(best).collect();
     // With several terms, the paper's figures have one frame for each, and begin where the logs first differ.
-    let mut of_terms = Vec::from_iter(points.chunk_by(|one, next| one.1 == next.1).map(|same| same[same.len() - 1]));
+    let mut of_terms: Vec<_> = points.chunk_by(|one, next| one.1 == next.1).map(|same| same[same.len() - 1]).collect();
     if of_terms.len() > 3 {
         let are_equal = all[of_terms[0].0].1.windows(2).all(|two| two[0] == two[1]);
         points = of_terms.split_off(are_equal.into());
@@ -184,7 +194,8 @@ pub fn turning_points(frames: &[(Claim, Still)]) -> Vec<usize> {
     if points.len() > FRAMES_USUAL {
         let cluster = |(position, _): (usize, Term)| frames[position].1.cluster();
         let loss = points.windows(2).position(|two| is_majority_overwritten(&cluster(two[0]), &cluster(two[1])));
-        // The way to such a loss is the point of the run. One more frame shows how it ends, with a refused vote if it has one.
+        // The way to such a loss is the point of the run. One more frame shows how it ends, with a refused vote if it
+        // has one.
         if let Some(loss) = loss.filter(|loss| loss + 2 < FRAMES_USUAL) {
             let (last, term) = points[points.len() - 1];
             let is_refusal = |position: &usize| matches!(frames[*position].0, Claim::Refuses { .. });

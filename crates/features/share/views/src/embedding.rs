@@ -19,7 +19,8 @@ const DIALOG: &str = "embed-dialog";
 /// The dialog with the code of a frame.
 #[component]
 pub(crate) fn EmbedDialog() -> impl IntoView {
-    let (picked, is_copied) = (RwSignal::new(None::<String>), RwSignal::new(None));
+    let picked = RwSignal::new(None::<String>);
+    let is_copied = RwSignal::new(None);
     let has_lesson = || learning().lesson.read().is_some();
     let chosen = move || {
         let possible = |word: &str| word != "lesson" || has_lesson();
@@ -106,9 +107,10 @@ pub(crate) fn open() {
 
 /// Returns the link for a frame with one part of this page, and a live cluster of so many nodes.
 fn frame_link(part: &str, nodes: usize) -> Link {
-    let (model, nodes) = (model(), nodes.to_string());
-    let lesson = model.name_in_gallery().filter(|_| matches!(part, "lesson" | "page"));
-    let edits = Vec::from_iter(model.panel().ablation.edits.all().iter().map(trace::edits::text)).join("; ");
+    let model = model();
+    let nodes = nodes.to_string();
+    let lesson = if matches!(part, "lesson" | "page") { model.name_in_gallery() } else { None };
+    let edits = model.panel().ablation.edits.all().iter().map(trace::edits::text).collect::<Vec<_>>().join("; ");
     let mut fields = vec![("embed", part), ("nodes", &nodes)];
     match lesson {
         Some(name) => fields.push(("learn", name)),

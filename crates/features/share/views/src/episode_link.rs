@@ -1,4 +1,5 @@
-//! *Copy link* and *Save as a page*: passes the shown episode on at once, says what that contains, and lets a person widen it.
+//! *Copy link* and *Save as a page*: passes the shown episode on at once, says what that contains, and lets a person
+//! widen it.
 
 use leptos::html::Input;
 use leptos::prelude::*;
@@ -158,7 +159,8 @@ impl Sharing {
         let Some(passage) = episodes.passage((first, last)) else {
             return;
         };
-        let (from, to) = (&episodes.all[first].title, &episodes.all[last].title);
+        let from = &episodes.all[first].title;
+        let to = &episodes.all[last].title;
         let mut contents = vec![match last - first + 1 {
             1 => format!("It plays one episode with its story: {from}"),
             count => format!("It plays {count} episodes with their story: {from} … {to}"),
@@ -172,7 +174,8 @@ impl Sharing {
     /// Also includes what follows the last episode, such as the calls of *Load*.
     fn choose_whole_run(self) {
         let episodes = self.episodes.read_untracked();
-        let (last, until) = (episodes.all.len().saturating_sub(1), episodes.end);
+        let last = episodes.all.len().saturating_sub(1);
+        let until = episodes.end;
         self.first.set(0);
         self.last.set(last);
         if let Some(passage) = episodes.passage((0, last)) {

@@ -16,7 +16,10 @@ pub(crate) fn paint(
     for shape in &figure.shapes {
         match shape {
             &Shape::Box { area: [x, y, width, height], radius, fill, edge } => {
-                let (left, top, right, bottom) = (x + radius, y + radius, x + width - radius, y + height - radius);
+                let left = x + radius;
+                let top = y + radius;
+                let right = x + width - radius;
+                let bottom = y + height - radius;
                 context.begin_path();
                 for (quarter, (x, y)) in
                     (0..4).map(f64::from).zip([(right, bottom), (left, bottom), (left, top), (right, top)])

@@ -1,4 +1,5 @@
-//! When a person opens a shared link, one line says what FTQueue is. At the end of the run, it suggests something to try.
+//! When a person opens a shared link, one line says what FTQueue is. At the end of the run, it suggests something to
+//! try.
 
 use leptos::prelude::*;
 use model::{Command, LinkKind, Model};

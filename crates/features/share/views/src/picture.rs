@@ -70,7 +70,8 @@ pub(crate) fn open() {
     pictures.load(is_lesson);
 }
 
-/// Returns the last step of the shown situation, if the run ends before it. Figure 8 has its stages (d) and (e) in later steps.
+/// Returns the last step of the shown situation, if the run ends before it. Figure 8 has its stages (d) and (e) in
+/// later steps.
 fn later_last_step() -> Option<u32> {
     learning().lesson.with(|view| {
         let view = view.as_ref().filter(|view| view.about.kind == LessonKind::Situation)?;
@@ -143,10 +144,10 @@ impl Pictures {
         let episodes = self.episodes.get_untracked();
         let sentence = |(position, told): &Choice| episodes.all.get(*position)?.sentences.get(*told).cloned();
         chosen.retain(|choice| sentence(choice).is_some());
-        chosen.sort_by_key(|choice| (sentence(choice).map(|it| it.at), *choice));
+        chosen.sort_by_key(|choice| (sentence(choice).map(|sentence| sentence.at), *choice));
         let sentences: Vec<Sentence> = chosen.iter().filter_map(sentence).collect();
-        let stills = self.stills(sentences.iter().map(|it| it.at).collect()).await?;
-        Ok(sentences.into_iter().map(|it| it.claim).zip(stills).collect())
+        let stills = self.stills(sentences.iter().map(|sentence| sentence.at).collect()).await?;
+        Ok(sentences.into_iter().map(|sentence| sentence.claim).zip(stills).collect())
     }
 
     async fn stills(self, instants: Vec<Instant>) -> Result<Vec<Still>, String> {
@@ -157,7 +158,7 @@ impl Pictures {
     /// Returns the frames of the chosen sentences and instants, in the order of time.
     async fn all_frames(self) -> Result<Vec<(Option<Claim>, Still)>, String> {
         let told = self.frames(&mut self.chosen.get_untracked()).await?;
-        let mut frames = Vec::from_iter(told.into_iter().map(|(claim, still)| (Some(claim), still)));
+        let mut frames: Vec<_> = told.into_iter().map(|(claim, still)| (Some(claim), still)).collect();
         for still in self.stills(self.instants.get_untracked()).await? {
             let position = frames.partition_point(|(_, other)| other.shown.at <= still.shown.at);
             frames.insert(position, (None, still));
@@ -167,8 +168,9 @@ impl Pictures {
 
     /// Adds a frame for the instant in the field.
     async fn add_instant(self) -> Result<(), String> {
-        let seconds = self.seconds.get_untracked().map_or(f64::NAN, |it| it.value_as_number());
-        let (at, end) = (Instant((seconds * 1e6).round() as u64), self.episodes.read_untracked().end);
+        let seconds = self.seconds.get_untracked().map_or(f64::NAN, |field| field.value_as_number());
+        let at = Instant((seconds * 1e6).round() as u64);
+        let end = self.episodes.read_untracked().end;
         let end = end.max(model().shown_at());
         if seconds.is_nan() || seconds < 0.0 || at > end {
             return Err(format!("Choose an instant up to {end}."));
@@ -223,7 +225,7 @@ impl Pictures {
     }
 
     fn toggle(self, choice: Choice) {
-        self.chosen.update(|chosen| match chosen.iter().position(|it| *it == choice) {
+        self.chosen.update(|chosen| match chosen.iter().position(|other| *other == choice) {
             Some(position) => drop(chosen.remove(position)),
             None => chosen.push(choice),
         });

@@ -12,7 +12,8 @@ use views::later::{self, Task};
 
 use crate::episode_link::{self, Way};
 
-/// Returns the ending of an address that leads back to a panel, and a sentence about what it opens, while the panel is shown.
+/// Returns the ending of an address that leads back to a panel, and a sentence about what it opens, while the panel is
+/// shown.
 pub type PanelAddress = fn() -> Option<(String, &'static str)>;
 
 thread_local! {
@@ -24,7 +25,8 @@ pub fn offer_panel(address: PanelAddress) {
     PANEL.set(address);
 }
 
-/// Saves the page with what it shows: a won dare as its comparison, a lesson, a feature's panel, an episode, or else nothing.
+/// Saves the page with what it shows: a won dare as its comparison, a lesson, a feature's panel, an episode, or else
+/// nothing.
 pub(crate) fn save_shown() {
     let has_won = |view: &page_protocol::LessonView| view.dare().is_some_and(DareView::shows_win) && !view.is_elsewhere;
     let lesson = learning().lesson.get_untracked();

@@ -1,4 +1,5 @@
-//! The question when an outcome was decided. The recorder plans batches of futures, and the page carries them to Workers and back.
+//! The question when an outcome was decided. The recorder plans batches of futures, and the page carries them to
+//! Workers and back.
 
 use page_protocol::Query;
 use raft_core::{Duration, Instant};

@@ -2,7 +2,8 @@
 //!
 //! 1. [`outcome`] lists what a person can ask about.
 //! 2. A [`Curve`] chooses the earlier instants, and how many futures begin at each.
-//! 3. The recorder saves such an instant as a [`Batch`]. [`OtherSeeds`] runs its futures in another Worker, and counts those with the outcome.
+//! 3. The recorder saves such an instant as a [`Batch`]. [`OtherSeeds`] runs its futures in another Worker, and counts
+//!    those with the outcome.
 //! 4. The counts go into the curve, and [`report`] names the events at its steepest rise.
 
 mod curve;
@@ -111,7 +112,8 @@ impl Decision {
             drawn: Likelihood { title: outcome.title(), estimates: Vec::new(), steepest: None },
             outcome,
         };
-        let (at, end) = (decision.outcome.at, recording.end_of(run));
+        let at = decision.outcome.at;
+        let end = recording.end_of(run);
         let edge_us = at.since(from).0 / 20;
         let viewport = &mut recording.timeline.scene.viewport;
         viewport.span(Instant(from.0.saturating_sub(edge_us)), Instant(at.0 + edge_us), end);

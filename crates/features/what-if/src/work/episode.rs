@@ -1,7 +1,7 @@
 //! Runs a passage again with one change, and compares how the two end.
 //!
-//! A what-if is a branch that leaves its run as late as possible, and repeats the later actions of the passage. It follows from the
-//! passage and the change alone, so nothing is stored until a person goes on in it.
+//! A what-if is a branch that leaves its run as late as possible, and repeats the later actions of the passage. It
+//! follows from the passage and the change alone, so nothing is stored until a person goes on in it.
 
 mod changes;
 mod same_moves;
@@ -48,7 +48,8 @@ impl<'a> WhatIfs<'a> {
 
     /// Runs the changes of one kind until one ends differently.
     pub(crate) fn offer(&self, kind: Kind) -> Offer {
-        let (mut tried, mut unchanged) = (0, None);
+        let mut tried = 0;
+        let mut unchanged = None;
         let found = self.changes(kind).into_iter().find_map(|change| {
             let branch = self.branch(change).ok()?;
             let ending = self.ending(&branch);
@@ -92,7 +93,7 @@ impl<'a> WhatIfs<'a> {
     /// Returns the what-if with this change that has come with a link.
     pub(crate) fn linked(&self, change: Change) -> Option<&'a Run> {
         self.recording.runs.values().find(|run| {
-            let is_it = run.linked.as_ref().is_some_and(|it| it.change == Some(change)) && !run.is_acted_on;
+            let is_it = run.linked.as_ref().is_some_and(|linked| linked.change == Some(change)) && !run.is_acted_on;
             is_it && run.branched_from.is_some_and(|(parent, at)| self.recording.run_at(self.run, at).id == parent)
         })
     }
@@ -132,8 +133,10 @@ impl<'a> WhatIfs<'a> {
             }
             other.insert(earlier, (None, still(self.run, branch.left())));
         }
-        let (sequel, mut real) = (self.sequel(end), track(self.run, &self.passage.sentences));
-        let (mut later, mut real_end) = (self.story(&sequel).0, still(&sequel, end));
+        let sequel = self.sequel(end);
+        let mut real = track(self.run, &self.passage.sentences);
+        let mut later = self.story(&sequel).0;
+        let mut real_end = still(&sequel, end);
         later.retain(|told| told.at > self.passage.until);
         real.extend(track(&sequel, &later));
         real_end.label =
@@ -158,10 +161,10 @@ impl<'a> WhatIfs<'a> {
             return told.at;
         };
         let mut sent = self.recording.run_at(run, next.at).event_index.sent_within(told.at, next.at);
-        let request = sent.find(|it| {
-            Some(it.id.from) == told.claim.actor() && matches!(it.summary, MessageSummary::RequestVote { .. })
+        let request = sent.find(|flight| {
+            Some(flight.id.from) == told.claim.actor() && matches!(flight.summary, MessageSummary::RequestVote { .. })
         });
-        request.map_or(told.at, |it| it.sent)
+        request.map_or(told.at, |flight| flight.sent)
     }
 
     fn begin(&self, at: Instant) -> Run {
@@ -192,8 +195,8 @@ impl<'a> WhatIfs<'a> {
         branch
     }
 
-    /// Returns the instant from which a what-if has a story of its own. One that repeats the whole branch of the passage is equal to it
-    /// before the passage.
+    /// Returns the instant from which a what-if has a story of its own. One that repeats the whole branch of the
+    /// passage is equal to it before the passage.
     fn fork(&self, branch: &Run) -> Instant {
         if let Some(from) = self.twin_from {
             from
@@ -209,9 +212,10 @@ impl<'a> WhatIfs<'a> {
         self.recording.narrate(branch, from, until, &self.passage.recall)
     }
 
-    /// Returns the sentences of a what-if, and the instant at which they end. They go on after a violation, because its harm comes later.
+    /// Returns the sentences of a what-if, and the instant at which they end. They go on after a violation, because its
+    /// harm comes later.
     fn story(&self, branch: &Run) -> (Vec<Sentence>, Instant) {
-        let violated = branch.first_violation().map(|it| it.at).filter(|at| *at > branch.left());
+        let violated = branch.first_violation().map(|violation| violation.at).filter(|at| *at > branch.left());
         let (mut episodes, _) = self.narrate(branch, branch.end()).finish(branch.end(), None);
         if branch.has_calls_in_moves() {
             story::abridged::abridge(&mut episodes);
@@ -236,12 +240,13 @@ impl<'a> WhatIfs<'a> {
             term: self.recording.still(branch, at).cluster().term(),
             claim: Claim::Found(finding),
         });
-        let mut sentences = Vec::from_iter(shared.chain(own).chain(violation).chain(findings));
+        let mut sentences: Vec<_> = shared.chain(own).chain(violation).chain(findings).collect();
         sentences.sort_by_key(|told| told.at);
         (sentences, end)
     }
 
-    /// Returns the passage as it goes on without further actions. A what-if can take longer, and both sides get the same time.
+    /// Returns the passage as it goes on without further actions. A what-if can take longer, and both sides get the
+    /// same time.
     fn sequel(&self, end: Instant) -> Run {
         let mut sequel = self.begin(self.passage.until);
         sequel.extend(end);
@@ -254,7 +259,8 @@ impl<'a> WhatIfs<'a> {
     }
 
     fn outcome(&self, run: &Run, at: Instant) -> Outcome {
-        let violation = run.first_violation().filter(|it| it.at <= at).map(|it| it.guarantee);
+        let violation =
+            run.first_violation().filter(|violation| violation.at <= at).map(|violation| violation.guarantee);
         let open = self.recording.run_at(run, at).in_progress(at).calls;
         let is_judged = run.unjudged_since().is_none_or(|since| since > at);
         let cluster = self.recording.still(run, at).cluster();

@@ -1,4 +1,5 @@
-//! Names the rule that would have prevented a violation. If several rules were off, the run is repeated with each of them on in turn.
+//! Names the rule that would have prevented a violation. If several rules were off, the run is repeated with each of
+//! them on in turn.
 
 use page_protocol::RunId;
 use raft_core::{Instant, Rule};
@@ -14,7 +15,8 @@ struct Search {
     /// The run, and the instant of its violation.
     of: (RunId, Instant),
     schedule: Schedule,
-    /// The remaining trials, last first, each with the rule that is on again. The first trial changes nothing: it must repeat the violation.
+    /// The remaining trials, last first, each with the rule that is on again. The first trial changes nothing: it must
+    /// repeat the violation.
     trials: Vec<Option<Rule>>,
     /// The current trial.
     task: Option<Task<Vec<Run>>>,

@@ -1,7 +1,8 @@
-//! The schedule of an edited or ablated run: everything that was done to it since it first left Raft. It can run again with other rules.
+//! The schedule of an edited or ablated run: everything that was done to it since it first left Raft. It can run again
+//! with other rules.
 //!
-//! Branches and scenarios repeat exactly. Of real nodes, only the inputs are known: the schedule takes the faults and calls from them, and
-//! the simulator supplies its own delays and random timeouts.
+//! Branches and scenarios repeat exactly. Of real nodes, only the inputs are known: the schedule takes the faults and
+//! calls from them, and the simulator supplies its own delays and random timeouts.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -59,7 +60,8 @@ struct Leg {
 
 /// Returns the schedule of such a run up to an instant.
 pub(super) fn schedule_of<'a>(recording: &'a Recording, run: &'a Run, mut until: Instant) -> Schedule {
-    let (mut legs, mut run) = (Vec::new(), recording.run_at(run, until));
+    let mut legs = Vec::new();
+    let mut run = recording.run_at(run, until);
     let (start, is_exact) = loop {
         if let Some(scenario) = &run.scenario {
             break (Start::Scenario(run.name.clone(), Box::new(scenario.clone())), true);
@@ -89,13 +91,15 @@ pub(super) fn schedule_of<'a>(recording: &'a Recording, run: &'a Run, mut until:
         if parent.rules_off(from).is_empty() && parent.edits_at(from).is_empty() {
             break (Start::Run(parent.id, branch.frames.clone(), branch.in_progress.clone()), true);
         }
-        (run, until) = (parent, from);
+        run = parent;
+        until = from;
     };
     legs.reverse();
     Schedule { start, legs, is_exact }
 }
 
-/// Returns the work that runs a schedule without edits, and with the rules in `restored` always on; `None` if its start is no longer available.
+/// Returns the work that runs a schedule without edits, and with the rules in `restored` always on; `None` if its start
+/// is no longer available.
 ///
 /// The work returns runs without numbers, each a branch of the one before.
 pub(super) fn repeat(
@@ -183,7 +187,8 @@ impl Leg {
     }
 }
 
-/// Returns what was done to recorded nodes up to `until`, from just before a rule was first off, or from as early as the limits allow.
+/// Returns what was done to recorded nodes up to `until`, from just before a rule was first off, or from as early as
+/// the limits allow.
 fn recorded_leg(run: &Run, until: Instant) -> Leg {
     let tape = &run.checked_run.tape;
     let calls = run.client_events().filter_map(|(at, _, event)| match event {
@@ -207,9 +212,7 @@ fn recorded_leg(run: &Run, until: Instant) -> Leg {
         until,
         seed: from.0,
         takes_over: true,
-        acts: Vec::from_iter(
-            (with_recorded_actions(run, acts, from, until).into_iter()).map(|(at, act)| (at, act, None)),
-        ),
+        acts: (with_recorded_actions(run, acts, from, until).into_iter()).map(|(at, act)| (at, act, None)).collect(),
     }
 }
 
@@ -248,7 +251,9 @@ fn with_recorded_actions(
     acts.retain(|(at, _)| *at > from);
     acts.sort_by_key(|(at, _)| *at);
     // Each node has recorded the same change.
-    let (mut rules, mut timing, mut request) = (None, None, None);
+    let mut rules = None;
+    let mut timing = None;
+    let mut request = None;
     acts.retain(|(at, act)| match act {
         UserAction::Admin(new) => {
             request.replace((*at, new.clone())).is_none_or(|(sent, last)| last != *new || at.since(sent) > RETRY_WITHIN)
@@ -270,7 +275,9 @@ fn settings_of(origin: Origin) -> Option<(Rules, Options)> {
 /// Returns the actions that give a cluster these options, each at its instant.
 fn changes_of(mut options: Vec<(Instant, Options)>) -> Vec<(Instant, UserAction)> {
     options.sort_by_key(|(at, _)| *at);
-    let (mut acts, mut features, mut before) = (Vec::new(), None, Options::BASIC);
+    let mut acts = Vec::new();
+    let mut features = None;
+    let mut before = Options::BASIC;
     for (at, new) in options {
         if features.replace(new.features) != Some(new.features) {
             acts.push((at, UserAction::SetFeatures(new.features)));
@@ -324,7 +331,7 @@ pub(super) fn recorded_actions(run: &Run, from: Instant, until: Instant) -> Vec<
         // The links of a node can have changed while it was down.
         let links = match origin {
             Origin::Disk { config, .. } => config.links,
-            Origin::State(state) => Node::load(&state).map_or_default(|it| it.links().collect()),
+            Origin::State(state) => Node::load(&state).map_or_default(|node| node.links().collect()),
         };
         let from = node;
         acts.extend((links.into_iter()).map(|(to, settings)| (at, UserAction::SetLink { from, to, settings })));

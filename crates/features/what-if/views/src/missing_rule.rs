@@ -40,6 +40,6 @@ pub(crate) fn MissingRule() -> impl IntoView {
                 </div>
             }
         };
-        Vec::from_iter((!key.is_empty()).then(|| widgets::item(key, notice)))
+        (!key.is_empty()).then(|| widgets::item(key, notice)).into_iter().collect()
     })
 }

@@ -114,7 +114,7 @@ impl Offers {
         };
         self.hindrance.set(String::new());
         let answer = ask(&LetWin(passage.clone(), node)).await;
-        match answer.and_then(|it| it.map_err(|why| why.to_string())) {
+        match answer.and_then(|found| found.map_err(|why| why.to_string())) {
             Ok(change) => side_by_side::open(passage, change).await,
             Err(why) => self.hindrance.set(why),
         }
@@ -128,8 +128,9 @@ impl Offers {
                 signals().version.track();
                 signals().story.track();
                 let place = model.shown_place().or_else(|| model.shown_story().place_at(model.shown_at()));
-                let episode =
-                    place.and_then(|place| model.shown_story().episode(place.episode).map(|it| (it.number, it.ended)));
+                let episode = place.and_then(|place| {
+                    model.shown_story().episode(place.episode).map(|episode| (episode.number, episode.ended))
+                });
                 // An action at a picked instant has no sentence yet.
                 signals().panel.track();
                 let acts = model.panel().shown().map(|run| run.acts.len());
@@ -137,8 +138,10 @@ impl Offers {
             })
         });
         Effect::new(move |before: Option<Option<RunId>>| {
-            let (before, run) = (before.flatten(), subject.get().map(|(run, ..)| run));
-            let (was_open, is_open) = (before.is_some(), run.is_some());
+            let before = before.flatten();
+            let run = subject.get().map(|(run, ..)| run);
+            let was_open = before.is_some();
+            let is_open = run.is_some();
             let goes_on = matches!(subject.get(), Some((_, Some((_, None)), _)));
             untrack(|| {
                 // A new action or another run needs the place for its story, unless a person asks when it was decided.
@@ -146,7 +149,11 @@ impl Offers {
                     return send(Command::ShowTab(SideTab::Story));
                 }
                 // A replay would go on to the next episode.
-                if is_open && !was_open && model().shows_past() && model().slowed().is_some_and(|it| !it.is_paused) {
+                if is_open
+                    && !was_open
+                    && model().shows_past()
+                    && model().slowed().is_some_and(|slowed| !slowed.is_paused)
+                {
                     send(Command::ToggleTime);
                 }
                 if is_open {

@@ -14,7 +14,8 @@ pub struct ValuedLine {
     pub pieces: Vec<(String, Option<CodeValue>)>,
 }
 
-/// Returns the marked lines of a function without their comments. Each value stands after the first use of its expression.
+/// Returns the marked lines of a function without their comments. Each value stands after the first use of its
+/// expression.
 pub fn with_values(excerpt: &Excerpt, values: &[CodeValue]) -> Vec<ValuedLine> {
     let lines = excerpt
         .lines
@@ -25,7 +26,9 @@ pub fn with_values(excerpt: &Excerpt, values: &[CodeValue]) -> Vec<ValuedLine> {
     let mut unplaced: Vec<&CodeValue> = values.iter().collect();
     lines
         .map(|line| {
-            let (text, mut start, mut pieces) = (line.text.trim(), 0, Vec::new());
+            let text = line.text.trim();
+            let mut start = 0;
+            let mut pieces = Vec::new();
             while let Some((end, position)) = unplaced
                 .iter()
                 .zip(0..)
@@ -41,7 +44,8 @@ pub fn with_values(excerpt: &Excerpt, values: &[CodeValue]) -> Vec<ValuedLine> {
         .collect()
 }
 
-/// Returns where the first whole use of an expression ends. `term` is no part of `request.term`, `term_at` or the field name `term:`.
+/// Returns where the first whole use of an expression ends. `term` is no part of `request.term`, `term_at` or the field
+/// name `term:`.
 fn end_of(expression: &str, text: &str) -> Option<usize> {
     let is_name = |sign: char| sign.is_alphanumeric() || sign == '_';
     text.match_indices(expression).find_map(|(start, _)| {
@@ -66,8 +70,10 @@ mod tests {
             question: String::new(),
         });
         let shown = with_values(&Excerpt::find_all(file, "a")[0], &values).into_iter().map(|line| {
-            let pieces =
-                line.pieces.into_iter().map(|(text, value)| text + &value.map(|it| it.value).unwrap_or_default());
+            let pieces = line
+                .pieces
+                .into_iter()
+                .map(|(text, value)| text + &value.map(|marked| marked.value).unwrap_or_default());
             format!("{} {} {}", line.number, line.indent, pieces.collect::<String>())
         });
         assert_eq!(shown.collect::<Vec<_>>(), ["9 0 if it.term2 > term_at(term1) {", "10 4 term"]);

@@ -92,7 +92,8 @@ pub fn votes(cluster: &Cluster, candidate: NodeId) -> Vec<Vote> {
     cluster.nodes().filter(counts).map(vote).collect()
 }
 
-/// Counts the votes for a leader or candidate. Returns `None` if the members or the rules may have changed since its election.
+/// Counts the votes for a leader or candidate. Returns `None` if the members or the rules may have changed since its
+/// election.
 pub fn tally(candidate: &Node) -> Option<Tally> {
     let status = candidate.status.as_ref()?;
     let is_older = status.configuration_index == LogIndex::ZERO

@@ -35,7 +35,8 @@ impl Excerpt {
     /// Reads an excerpt from its head and the rows after that.
     fn read(head: &str, rows: Lines) -> Option<Excerpt> {
         let mut head = head.split(" | ");
-        let (file, function) = (head.next()?.to_owned(), head.next()?.to_owned());
+        let file = head.next()?.to_owned();
+        let function = head.next()?.to_owned();
         let first: u32 = head.next()?.parse().ok()?;
         let line = |(offset, row): (usize, &str)| {
             Some(CodeLine {
@@ -60,7 +61,7 @@ mod tests {
         let [excerpt, second] = <[Excerpt; 2]>::try_from(Excerpt::find_all(FILE, "log")).unwrap();
         assert_eq!((&*second.function, second.lines.len()), ("e", 1));
         assert_eq!((&*excerpt.file, &*excerpt.function), ("b.rs", "g"));
-        let lines = excerpt.lines.iter().map(|it| (it.number, &*it.text, it.is_marked));
+        let lines = excerpt.lines.iter().map(|line| (line.number, &*line.text, line.is_marked));
         let expected = [(7, "fn g() {", false), (8, "    // §5", true), (9, "", false), (10, "}", false)];
         assert_eq!(lines.collect::<Vec<_>>(), expected);
     }

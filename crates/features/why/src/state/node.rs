@@ -47,7 +47,10 @@ impl Keeping {
 
 /// Returns the values that survive a crash.
 pub fn on_disk(node: &Node, status: &Status) -> Vec<Field> {
-    let (id, stored, base, last) = (node.id, status.durable_hard_state, status.snapshot_index, status.durable_index);
+    let id = node.id;
+    let stored = status.durable_hard_state;
+    let base = status.snapshot_index;
+    let last = status.durable_index;
     let mut fields = vec![
         field(id, "currentTerm", stored.term.0.to_string(), "the highest term that it has met", "term"),
         field(id, "votedFor", number(stored.voted_for), "the node with its vote in this term", "vote"),

@@ -22,7 +22,8 @@ struct Fields {
 
 /// Returns the fields of a message.
 pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> Vec<Field> {
-    let (from, mut fields) = (sent.id.from, Fields { sent, list: Vec::new() });
+    let from = sent.id.from;
+    let mut fields = Fields { sent, list: Vec::new() };
     fields.add("term", &message.term().0, "the sender’s term", Topic::Term(from));
     match message {
         Message::RequestVote(request) | Message::RequestVoteNow(request) => {
@@ -57,7 +58,8 @@ pub(super) fn of(sent: SentMessage, message: &Message<Command>) -> Vec<Field> {
             fields.add("done", &part.done, "whether this is the last part", need());
         }
         Message::InstallSnapshotReply(reply) => {
-            let (index, is_installed) = (reply.last_included_index, reply.outcome == InstallOutcome::Installed);
+            let index = reply.last_included_index;
+            let is_installed = reply.outcome == InstallOutcome::Installed;
             fields.entry("installed", &is_installed, "whether it confirms the whole snapshot", index, &[from]);
             fields.cite(Source::FtQueue);
         }
@@ -117,7 +119,9 @@ impl Fields {
     }
 
     fn append(&mut self, append: &AppendEntries<Command>) {
-        let (from, to, previous) = (self.sent.id.from, self.sent.to, append.prev_log_index);
+        let from = self.sent.id.from;
+        let to = self.sent.to;
+        let previous = append.prev_log_index;
         self.add("leaderId", &from.0, "the sender, which leads", Topic::Role(from));
         self.entry("prevLogIndex", &previous, &format!("{to} must have this entry"), previous, &[from, to]);
         self.entry("prevLogTerm", &append.prev_log_term.0, "the term of that entry", previous, &[from, to]);
@@ -125,7 +129,8 @@ impl Fields {
             self.add("entries", &"[]", "none, so this is a heartbeat", Topic::NextIndex(from, to));
         }
         for (position, entry) in append.entries.iter().enumerate().take(ENTRIES_MAX) {
-            let (index, term) = (LogIndex(previous.0 + 1 + position as u64), entry.term);
+            let index = LogIndex(previous.0 + 1 + position as u64);
+            let term = entry.term;
             let command = match &entry.payload {
                 Payload::Command(Command::Write { write, .. }) => write.short(),
                 _ => entry.to_string(),

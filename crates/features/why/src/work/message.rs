@@ -19,10 +19,15 @@ const FLIGHT_MAX: Duration = Duration::from_millis(5_000);
 
 /// Returns the card of a message at the shown instant, unless the run lacks both its sending and its arrival.
 pub(super) fn card(recording: &Recording, sent: SentMessage) -> Option<MessageCard> {
-    let (now, to, past) = (recording.shown().1, sent.to, Past::of(recording, sent.to));
+    let now = recording.shown().1;
+    let to = sent.to;
+    let past = Past::of(recording, sent.to);
     let receiver = past.node_at(now);
     let waiting = receiver.as_ref().and_then(|node| node.arriving_message(sent.id)).cloned();
-    let is_end = |event: &NodeEvent| matches!(event, NodeEvent::Received { message } | NodeEvent::Dropped { message: Some(message), .. } if *message == sent.id);
+    let is_end = |event: &NodeEvent| match event {
+        NodeEvent::Received { message } | NodeEvent::Dropped { message: Some(message), .. } => *message == sent.id,
+        _ => false,
+    };
     let mut ends = [now.min(sent.sent + FLIGHT_MAX), now].into_iter().filter(|_| waiting.is_none());
     let end = ends.find_map(|at| past.last_step_with_start(at, &is_end));
     let arrival = end.as_ref().and_then(|(start, step)| {
@@ -62,11 +67,15 @@ pub(super) fn card(recording: &Recording, sent: SentMessage) -> Option<MessageCa
 }
 
 fn forecast(receiver: &Node, now: Instant, sent: SentMessage, message: &Message<Command>) -> Option<Transition> {
-    let before = copy(receiver.core()).filter(|_| !receiver.is_paused())?;
+    if receiver.is_paused() {
+        return None;
+    }
+    let before = copy(receiver.core())?;
     Transition::by_message(before, now, sent.id.from, message.clone())
 }
 
-/// Returns a message from its sender, and whether its link loses it. No receiver has a lost message, so a copy of the sender sends it again over a perfect link.
+/// Returns a message from its sender, and whether its link loses it. No receiver has a lost message, so a copy of the
+/// sender sends it again over a perfect link.
 fn sending(recording: &Recording, sent: SentMessage) -> Option<(Message<Command>, bool)> {
     let is_it = |event: &NodeEvent| matches!(event, NodeEvent::Sent { message, .. } if *message == sent.id);
     let (mut start, step) = Past::of(recording, sent.id.from).last_step_with_start(sent.sent, &is_it)?;
@@ -74,7 +83,8 @@ fn sending(recording: &Recording, sent: SentMessage) -> Option<(Message<Command>
         .events
         .iter()
         .any(|event| is_it(event) && matches!(event, NodeEvent::Sent { fate: Fate::Lost | Fate::Cut, .. }));
-    let (mut out, settings) = (NodeOutbox::default(), LinkSettings::PERFECT);
+    let mut out = NodeOutbox::default();
+    let settings = LinkSettings::PERFECT;
     start.handle_input(sent.sent, NodeInput::SetLink { peer: sent.to, settings }, &mut out);
     start.flush(&mut out);
     let mut envelopes = out.frames.iter().filter_map(|(_, bytes)| codec::decode_envelope(bytes).ok());

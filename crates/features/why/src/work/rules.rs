@@ -1,6 +1,7 @@
 //! Words a decision of a core as the use of a rule: outcome, conditions, and the values in the code.
 //!
-//! The outcome comes from the event, and the conditions from the state and the message. So a test can hold one against the other.
+//! The outcome comes from the event, and the conditions from the state and the message. So a test can hold one against
+//! the other.
 
 mod draft;
 mod elections;
@@ -58,7 +59,8 @@ pub(super) fn behind(step: &Transition, event: &Event) -> Option<RuleUse> {
     Some(dated(rule, step))
 }
 
-/// Adds the edit that has decided otherwise than Raft in the step of a rule, and lets its questions ask about the instant of that step.
+/// Adds the edit that has decided otherwise than Raft in the step of a rule, and lets its questions ask about the
+/// instant of that step.
 ///
 /// A count is explained with the answer that has just arrived. Any other
 /// value is explained as the node has found it, because the step may change it. A node can take several steps at one

@@ -32,13 +32,13 @@ impl Search<'_> {
     pub(super) fn behind_claim(self, claim: &Claim) -> Vec<RuleUse> {
         let second = match *claim {
             Claim::TimesOut { node, term: None, .. } => {
-                self.rule(node, &|it| matches!(it, Event::BecamePreCandidate { .. }))
+                self.rule(node, &|event| matches!(event, Event::BecamePreCandidate { .. }))
             }
             Claim::TimesOut { node, term: Some(term), .. } => {
-                self.rule(node, &|it| *it == Event::BecameCandidate { term })
+                self.rule(node, &|event| *event == Event::BecameCandidate { term })
             }
             Claim::Stands { node, after_pre_vote: true, .. } => {
-                self.rule(node, &|it| matches!(it, Event::Leadership(LeadershipEvent::PreVoteCounted { .. })))
+                self.rule(node, &|event| matches!(event, Event::Leadership(LeadershipEvent::PreVoteCounted { .. })))
             }
             Claim::Wins { leader, .. } | Claim::Elected { leader, .. } | Claim::Lost { leader, .. } => {
                 self.deciding_vote(leader)
@@ -52,15 +52,17 @@ impl Search<'_> {
         use {Claim as C, Event as E, LeadershipEvent as L};
         match *claim {
             C::TimesOut { node, .. } | C::BreaksTie { node, .. } => {
-                self.rule(node, &|it| matches!(it, E::ElectionTimedOut { .. }))
+                self.rule(node, &|event| matches!(event, E::ElectionTimedOut { .. }))
             }
             C::Stands { node, term, .. } | C::Competes { node, term } | C::RaisedTerm { node, term, .. } => {
-                self.rule(node, &|it| *it == E::BecameCandidate { term })
+                self.rule(node, &|event| *event == E::BecameCandidate { term })
             }
-            C::KeptTerm { node, .. } => self.rule(node, &|it| matches!(it, E::BecamePreCandidate { .. })),
-            C::Refuses { voter, candidate, why } => self.rule(voter, &|it| objection(it) == Some((candidate, why))),
+            C::KeptTerm { node, .. } => self.rule(node, &|event| matches!(event, E::BecamePreCandidate { .. })),
+            C::Refuses { voter, candidate, why } => {
+                self.rule(voter, &|event| objection(event) == Some((candidate, why)))
+            }
             C::Wins { leader, .. } | C::Elected { leader, .. } => {
-                self.rule(leader, &|it| matches!(it, E::VoteCounted { .. }))
+                self.rule(leader, &|event| matches!(event, E::VoteCounted { .. }))
             }
             C::Loses { .. }
             | C::NoMajority(Shortage::Apart)
@@ -80,19 +82,21 @@ impl Search<'_> {
             }
             C::StepsDown { node, newer: Some(_) }
             | C::Edited(OfChange::StopsLeading { node })
-            | C::Disturbed { old: node, .. } => {
-                self.rule(node, &|it| matches!(it, E::BecameFollower { reason: FollowReason::NewerTerm { .. }, .. }))
-            }
+            | C::Disturbed { old: node, .. } => self
+                .rule(node, &|event| matches!(event, E::BecameFollower { reason: FollowReason::NewerTerm { .. }, .. })),
             C::StepsDown { node, newer: None } => {
-                self.rule(node, &|it| matches!(it, E::BecameFollower { leader: None, .. }))
+                self.rule(node, &|event| matches!(event, E::BecameFollower { leader: None, .. }))
             }
             C::StillBelieves { node, .. } => self.of_state(node, others::unaware),
-            C::Follows { node, leader } => {
-                self.rule(node, &|it| matches!(it, E::BecameFollower { leader: Some(known), .. } if *known == leader))
+            C::Follows { node, leader } => self.rule(
+                node,
+                &|event| matches!(event, E::BecameFollower { leader: Some(known), .. } if *known == leader),
+            ),
+            C::HandsOver { from, .. } => {
+                self.rule(from, &|event| matches!(event, E::Leadership(L::TransferStarted { .. })))
             }
-            C::HandsOver { from, .. } => self.rule(from, &|it| matches!(it, E::Leadership(L::TransferStarted { .. }))),
-            C::Declines { node, .. } => self.rule(node, &|it| {
-                matches!(it, E::Leadership(L::TransferFailed(_)) | E::Membership(MembershipEvent::ChangeRefused(_)))
+            C::Declines { node, .. } => self.rule(node, &|event| {
+                matches!(event, E::Leadership(L::TransferFailed(_)) | E::Membership(MembershipEvent::ChangeRefused(_)))
             }),
             C::Back { node, .. } | C::Forgets { node, .. } => self.of_state(node, others::start),
             C::Start { ref nodes } | C::Gone { ref nodes, keeps_disk: true, .. } => {
@@ -106,17 +110,17 @@ impl Search<'_> {
             C::Members { .. } => Some(others::members(self.best_node()?.core())),
             C::Redirects { node, leader } => Some(others::redirect(self.node(node)?.core(), leader)),
             C::LogEnds { node, .. } | C::Differs { node, .. } => {
-                self.rule(node, &|it| matches!(it, E::AppendRefused { .. }))
+                self.rule(node, &|event| matches!(event, E::AppendRefused { .. }))
             }
             C::GoesBack { leader, node, .. } => {
-                self.rule(leader, &|it| matches!(it, E::Backtracked { follower, .. } if *follower == node))
+                self.rule(leader, &|event| matches!(event, E::Backtracked { follower, .. } if *follower == node))
             }
             C::Drops { node, index } | C::Replaces { node, index } | C::Overwrites { node, index, .. } => {
                 self.overwrite(node, index)
             }
             C::Protects { node, leader, index } => Some(others::protection(self.node(node)?.core(), leader, index)),
-            C::Prevented { node } => self.rule(node, &|it| matches!(it, E::BecamePreCandidate { .. })),
-            C::GetsSnapshot { node, .. } => self.rule(node, &|it| matches!(it, E::SnapshotInstalled { .. })),
+            C::Prevented { node } => self.rule(node, &|event| matches!(event, E::BecamePreCandidate { .. })),
+            C::GetsSnapshot { node, .. } => self.rule(node, &|event| matches!(event, E::SnapshotInstalled { .. })),
             C::CaughtUp { ref nodes, index, .. } => self.storing(*nodes.first()?, index),
             C::Written { leader: node, index, .. }
             | C::Adds { leader: node, last: index, .. }
@@ -126,7 +130,7 @@ impl Search<'_> {
             | C::Commits { leader, index, .. }
             | C::CountsAbsent { leader, index, .. }
             | C::CannotCommit { leader, index, .. } => self.commit(leader, index),
-            C::Confirmed { leader } => self.rule(leader, &|it| matches!(it, E::ReadConfirmed { .. })),
+            C::Confirmed { leader } => self.rule(leader, &|event| matches!(event, E::ReadConfirmed { .. })),
             C::NothingLost { leader, .. } => self.of_state(leader, others::complete_log),
             C::Lost { leader, .. } => self.of_state(leader, others::incomplete_log),
             // The causes are about the first of the nodes, too.
@@ -138,14 +142,17 @@ impl Search<'_> {
                 self.application(&self.best_node()?, write, detour == Some(Detour::Repeated))
             }
             C::Answered { operation: Operation::Read(_), result: Ok(_), .. } => {
-                self.rule(self.best_node()?.view().id, &|it| matches!(it, E::ReadConfirmed { .. }))
+                self.rule(self.best_node()?.view().id, &|event| matches!(event, E::ReadConfirmed { .. }))
             }
             C::Edited(OfChange::Asks { node, .. } | OfChange::Sees { node, .. } | OfChange::Decides { node, .. }) => {
-                let (first, node) = (self.recording.run_shown().first_difference()?, self.node(node)?);
+                let first = self.recording.run_shown().first_difference()?;
+                let node = self.node(node)?;
                 Some(others::decision(node.core(), node.core().edits().of(first.line)?, &first.arguments))
             }
             C::Edited(OfChange::Guards { node, from, .. }) => {
-                match self.decision(node, &|it| matches!(it, E::Ignored { from: sender, .. } if *sender == from))? {
+                match self
+                    .decision(node, &|event| matches!(event, E::Ignored { from: sender, .. } if *sender == from))?
+                {
                     (step, E::Ignored { reason: IgnoreReason::ContradictsCommitted { index }, .. }) => {
                         Some(others::protection(&step.before, from, index))
                     }
@@ -200,12 +207,12 @@ impl Search<'_> {
             Topic::Leads(_) if now.role != Role::Leader => None,
             Topic::State(_) if node.is_paused() => None,
             Topic::State(_) | Topic::Role(_) | Topic::Leads(_) => {
-                let since = self.since(id, &|it| {
-                    (it.view().role, it.view().term, it.view().leader) == (now.role, now.term, now.leader)
+                let since = self.since(id, &|state| {
+                    (state.view().role, state.view().term, state.view().leader) == (now.role, now.term, now.leader)
                 })?;
-                since.rule(id, &|it| {
+                since.rule(id, &|event| {
                     matches!(
-                        it,
+                        event,
                         E::VoteCounted { .. }
                             | E::BecameCandidate { .. }
                             | E::BecamePreCandidate { .. }
@@ -214,11 +221,12 @@ impl Search<'_> {
                 })
             }
             Topic::Term(_) => self
-                .since(id, &|it| it.view().term == now.term)?
-                .rule(id, &|it| matches!(it, E::BecameCandidate { .. } | E::BecameFollower { leader: None, .. })),
+                .since(id, &|state| state.view().term == now.term)?
+                .rule(id, &|event| matches!(event, E::BecameCandidate { .. } | E::BecameFollower { leader: None, .. })),
             Topic::Vote(_) if now.voted_for.is_some() => {
-                let since = self.since(id, &|it| (it.view().term, it.view().voted_for) == (now.term, now.voted_for))?;
-                since.rule(id, &|it| matches!(it, E::BecameCandidate { .. } | E::VoteGranted { .. }))
+                let since =
+                    self.since(id, &|state| (state.view().term, state.view().voted_for) == (now.term, now.voted_for))?;
+                since.rule(id, &|event| matches!(event, E::BecameCandidate { .. } | E::VoteGranted { .. }))
             }
             Topic::CommitIndex(_) => self.commit(id, now.commit_index),
             Topic::Committed(_, index) => self.commit(id, index),
@@ -241,7 +249,8 @@ impl Search<'_> {
 
     /// Returns the node that has applied most; of several, the latest leader.
     fn best_node(self) -> Option<Node> {
-        self.nodes().max_by_key(|it| (it.view().last_applied, it.view().role == Role::Leader, it.view().term))
+        self.nodes()
+            .max_by_key(|state| (state.view().last_applied, state.view().role == Role::Leader, state.view().term))
     }
 
     fn of_state(self, id: NodeId, word: fn(&Core) -> RuleUse) -> Option<RuleUse> {
@@ -273,9 +282,11 @@ impl Search<'_> {
     /// Returns why the voter that completed a leader's majority said yes.
     fn deciding_vote(self, candidate: NodeId) -> Option<RuleUse> {
         let term = self.node(candidate)?.view().term;
-        let election = self.since(candidate, &|it| (it.view().role, it.view().term) == (Role::Leader, term))?;
-        let (voter, _) = election.decision(candidate, &|it| matches!(it, Event::BecameLeader { .. }))?.0.message?;
-        election.rule(voter, &|it| *it == Event::VoteGranted { candidate, term })
+        let election =
+            self.since(candidate, &|state| (state.view().role, state.view().term) == (Role::Leader, term))?;
+        let (voter, _) =
+            election.decision(candidate, &|event| matches!(event, Event::BecameLeader { .. }))?.0.message?;
+        election.rule(voter, &|event| *event == Event::VoteGranted { candidate, term })
     }
 
     fn storing(self, id: NodeId, index: LogIndex) -> Option<RuleUse> {
@@ -285,7 +296,7 @@ impl Search<'_> {
             index <= it.view().last_index()
                 && it.view().entry(index).zip(own).is_none_or(|(entry, own)| entry.term == own)
         };
-        let (step, event) = self.since(id, &has_it)?.decision(id, &|it| match *it {
+        let (step, event) = self.since(id, &has_it)?.decision(id, &|event| match *event {
             Event::Appended { first, last, .. } => (first..=last).contains(&index),
             Event::SnapshotInstalled { last_included_index, .. } => index <= last_included_index,
             _ => false,
@@ -297,15 +308,15 @@ impl Search<'_> {
     }
 
     fn overwrite(self, id: NodeId, index: LogIndex) -> Option<RuleUse> {
-        self.rule(id, &|it| matches!(*it, Event::Truncated { from, last, .. } if (from..=last).contains(&index)))
+        self.rule(id, &|event| matches!(*event, Event::Truncated { from, last, .. } if (from..=last).contains(&index)))
     }
 
     /// Returns how a node has learned that an entry is committed, or why a leader with this entry does not commit it.
     fn commit(self, id: NodeId, index: LogIndex) -> Option<RuleUse> {
         let node = self.node(id)?;
         if index <= node.view().commit_index {
-            let since = self.since(id, &|it| index <= it.view().commit_index)?;
-            return since.rule(id, &|it| match *it {
+            let since = self.since(id, &|state| index <= state.view().commit_index)?;
+            return since.rule(id, &|event| match *event {
                 Event::CommitAdvanced { from, to, .. } => from < index && index <= to,
                 Event::SnapshotInstalled { last_included_index, .. } => index <= last_included_index,
                 _ => false,
@@ -313,8 +324,8 @@ impl Search<'_> {
         }
         let leaders = self
             .nodes()
-            .filter(|it| it.view().role == Role::Leader && it.view().entry(index) == node.view().entry(index));
-        replication::held_commit(leaders.max_by_key(|it| (it.view().id == id, it.view().term))?.core(), index)
+            .filter(|state| state.view().role == Role::Leader && state.view().entry(index) == node.view().entry(index));
+        replication::held_commit(leaders.max_by_key(|state| (state.view().id == id, state.view().term))?.core(), index)
     }
 
     /// Returns the rule by which the last entry with this write took effect, or did not do so again.
@@ -334,7 +345,7 @@ impl Search<'_> {
         {
             return Some(others::repeat(node.core(), request.1, [first, index]));
         }
-        self.rule(view.id, &|it| matches!(*it, Event::Applied { first, last } if (first..=last).contains(&index)))
+        self.rule(view.id, &|event| matches!(*event, Event::Applied { first, last } if (first..=last).contains(&index)))
     }
 }
 

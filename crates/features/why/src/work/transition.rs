@@ -41,7 +41,8 @@ impl Transition {
         from: NodeId,
         message: Message<Command>,
     ) -> Option<Transition> {
-        let (mut after, mut out) = (copy(&before)?, Outbox::default());
+        let mut after = copy(&before)?;
+        let mut out = Outbox::default();
         after.take(now, Input::Receive { from, message: message.clone() }, &mut out);
         Some(Transition {
             at: now,
@@ -62,13 +63,15 @@ impl Transition {
         Some(Transition { is_term_new, ..part })
     }
 
-    /// One step can deliver several messages. If two candidates ask at once, the second finds that the vote is given. So the copy gets
-    /// the earlier messages first.
+    /// One step can deliver several messages. If two candidates ask at once, the second finds that the vote is given.
+    /// So the copy gets the earlier messages first.
     fn part_of_step(start: &Node, step: &Step, position: usize) -> Option<Transition> {
-        let (mut before, trigger) = (copy(start.core())?, step.trigger(position + 1));
+        let mut before = copy(start.core())?;
+        let trigger = step.trigger(position + 1);
         for event in &step.events[..=position] {
             if let NodeEvent::Received { message: id } = event {
-                let (from, message) = (id.from, start.arriving_message(*id)?.clone());
+                let from = id.from;
+                let message = start.arriving_message(*id)?.clone();
                 // A duplicate has the same id, so only the place in the list tells the two apart.
                 if trigger.is_some_and(|trigger| std::ptr::eq(trigger, event)) {
                     return Transition::by_message(before, step.at(), from, message);

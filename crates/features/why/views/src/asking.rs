@@ -41,7 +41,8 @@ thread_local! {
     static HAS_MOVED: Cell<bool> = const { Cell::new(false) };
 }
 
-/// Returns a part of the card of *Why?*, or its default while the card is closed. A view that calls this follows the card.
+/// Returns a part of the card of *Why?*, or its default while the card is closed. A view that calls this follows the
+/// card.
 pub(crate) fn with_why<T: Default>(look: impl FnOnce(&Why) -> T) -> T {
     with_feature(|asking: &Asking| asking.card.as_ref().map(look)).flatten().unwrap_or_default()
 }
@@ -142,7 +143,7 @@ fn swallow(event: &Event) {
 fn pointer_down(event: PointerEvent) {
     HAS_ASKED.set(false);
     end_press();
-    let question = question_at(&event).filter(|_| event.button() == 0 && event.is_primary());
+    let question = if event.button() == 0 && event.is_primary() { question_at(&event) } else { None };
     HAS_MOVED.set(false);
     if let Some(question) = question {
         let timer = browser::after(LONG_PRESS_MS, || {
@@ -171,10 +172,10 @@ fn click(event: MouseEvent) {
         return swallow(&event);
     }
     let is_drag = HAS_MOVED.replace(false) && event.detail() > 0;
-    let target = target_of(&event).filter(|it| {
+    let target = target_of(&event).filter(|target| {
         !is_drag
-            && is_in(it, ASKED_BY_CLICK)
-            && !is_in(it, ".word, button:not([data-why]), #side-by-side, [data-embed=logs]")
+            && is_in(target, ASKED_BY_CLICK)
+            && !is_in(target, ".word, button:not([data-why]), #side-by-side, [data-embed=logs]")
     });
     if let Some(question) = target.as_ref().and_then(question_of) {
         swallow(&event);

@@ -1,4 +1,5 @@
-//! The cards: the inside of a node, an entry, a link or a message, and the answer to *Why?*. All have the [`parts`] in common.
+//! The cards: the inside of a node, an entry, a link or a message, and the answer to *Why?*. All have the [`parts`] in
+//! common.
 
 pub(crate) mod answer;
 mod entry;
@@ -49,7 +50,7 @@ pub(crate) fn Inside() -> impl IntoView {
             _ => None,
         };
         if !is_covered.get() {
-            cards::meant().set(Vec::from_iter(entry));
+            cards::meant().set(entry.into_iter().collect());
         }
     });
     let title = text(|model| match signals().selected.get() {
@@ -63,7 +64,7 @@ pub(crate) fn Inside() -> impl IntoView {
         Subject::Entry(id, index) => entry::body(id, index),
         Subject::Link(one, other) => link::body(one, other),
         Subject::Event(card, sent) => {
-            let in_general = card.in_general.map(|it| parts::in_general(&it, String::new()));
+            let in_general = card.in_general.map(|statement| parts::in_general(&statement, String::new()));
             (parts::paragraphs(card.lines), in_general, sent.map(message::body)).into_any()
         }
     };

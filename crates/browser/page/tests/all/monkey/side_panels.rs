@@ -4,7 +4,7 @@ use learn::state::editor::EditorCommand;
 use model::player::PlayerCommand;
 use model::state::inside::selection::SideTab;
 use model::state::rules::Row;
-use model::{Command, Input, };
+use model::{Command, Input};
 use node::batch::Batch;
 use node::protocol::FromNode;
 use page_protocol::{LIVE, LogCell, LogsRun, Question};

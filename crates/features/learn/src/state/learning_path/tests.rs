@@ -30,7 +30,7 @@ impl Site {
     fn new(language: &str) -> Site {
         let translated = |file: &str| (language != "en").then(|| read(&format!("{language}/{file}")));
         let files = fs::read_dir(format!("{TEXTS}/en/lessons")).unwrap();
-        let mut files: Vec<String> = files.map(|it| it.unwrap().file_name().into_string().unwrap()).collect();
+        let mut files: Vec<String> = files.map(|file| file.unwrap().file_name().into_string().unwrap()).collect();
         files.sort();
         let card = |file: String| {
             let translation = translated(&format!("lessons/{file}"));
@@ -139,7 +139,8 @@ fn a_lesson_leads_to_the_next_lesson_and_a_card_to_its_neighbour() {
 
 #[test]
 fn the_names_of_the_paper_and_the_glossary_find_their_cards_in_both_languages() {
-    let (english, german) = (Site::new("en"), Site::new("de"));
+    let english = Site::new("en");
+    let german = Site::new("de");
     for (query, in_german, wanted) in [
         ("partition", "Netzwerkpartition", ["the-majority-decides", "stale-leader"]),
         ("heartbeat", "Heartbeats", ["choosing-a-leader", "one-way-cut"]),
@@ -160,7 +161,8 @@ fn the_names_of_the_paper_and_the_glossary_find_their_cards_in_both_languages() 
 
 #[test]
 fn everyday_phrases_find_their_lesson_in_both_languages() {
-    let (english, german) = (Site::new("en"), Site::new("de"));
+    let english = Site::new("en");
+    let german = Site::new("de");
     for (query, in_german, lesson) in [
         ("even", "gerade", "the-majority-decides"),
         ("Why an odd number of nodes?", "ungerade Zahl", "five-copies"),
@@ -236,7 +238,8 @@ fn the_rule_for_entries_of_earlier_terms_finds_its_eight_cards() {
 
 #[test]
 fn the_name_of_a_kind_finds_its_cards() {
-    let (english, german) = (Site::new("en"), Site::new("de"));
+    let english = Site::new("en");
+    let german = Site::new("de");
     for (query, in_german, count) in
         [("challenge", "Herausforderung", 9), ("dare", "Mutprobe", 5), ("real bug", "echter Fehler", 5)]
     {

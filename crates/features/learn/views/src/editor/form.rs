@@ -41,7 +41,8 @@ pub(super) fn form() -> impl IntoView {
     let anchor = step.anchor;
     let is_shown =
         flag(move |model| model.shown().moment.as_ref().is_some_and(|moment| (moment.at, moment.hash) == anchor));
-    let (save, show) = (act(|| send(EditorCommand::SaveForm)), act(|| send(EditorCommand::ShowForm)));
+    let save = act(|| send(EditorCommand::SaveForm));
+    let show = act(|| send(EditorCommand::ShowForm));
     let conditions = sentences(&findings.sentences, &GROUPS[..2], &step.condition);
     view! {
         <div class="lesson-body">
@@ -136,7 +137,8 @@ fn choice(position: usize) -> impl IntoView {
     let mut options = vec![script_option("", "…".to_owned(), &sentence.text)];
     options.extend(sentences(&findings.sentences, &GROUPS, &sentence.text));
     let picked = typed(move |step, text| {
-        step.choices[position].1 = findings.sentences.iter().find(|it| it.text == text).cloned().unwrap_or_default();
+        step.choices[position].1 =
+            findings.sentences.iter().find(|sentence| sentence.text == text).cloned().unwrap_or_default();
     });
     let verdict = step_text(move |step| {
         match step.choices.get(position).filter(|(_, it)| !it.text.is_empty()) {
@@ -241,8 +243,9 @@ fn one_of<T: Copy + PartialEq>(
 
 fn sentences(all: &[Sentence], groups: &[(&'static str, Truth)], chosen: &str) -> Vec<AnyView> {
     let group = |&(label, truth): &(&'static str, Truth)| {
-        let fitting = all.iter().filter(|it| it.truth == truth);
-        let options: Vec<_> = fitting.map(|it| script_option(&it.text, it.text.clone(), chosen)).collect();
+        let fitting = all.iter().filter(|sentence| sentence.truth == truth);
+        let options: Vec<_> =
+            fitting.map(|sentence| script_option(&sentence.text, sentence.text.clone(), chosen)).collect();
         (!options.is_empty()).then(|| view! { <optgroup label=label>{options}</optgroup> }.into_any())
     };
     groups.iter().filter_map(group).collect()
@@ -264,7 +267,7 @@ fn current() -> StepForm {
 }
 
 fn with_step<T: Default>(look: impl Fn(&DraftStep) -> T) -> T {
-    with_editor(|it| it.form.as_ref().map(|form| look(&form.step))).unwrap_or_default()
+    with_editor(|editor| editor.form.as_ref().map(|form| look(&form.step))).unwrap_or_default()
 }
 
 fn step_text(look: impl Fn(&DraftStep) -> String + Send + 'static) -> Text {

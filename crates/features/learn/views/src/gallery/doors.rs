@@ -30,7 +30,7 @@ pub(super) fn doors(shown: Shown) -> AnyView {
     let tiles = move |door: fn(&Doors) -> &Door, count: usize| {
         let tiles = door(&current(shown.doors)).tiles(count).into_iter();
         let cards = tiles.filter_map(|(position, name)| Some((position, cards::card(&name)?)));
-        Vec::from_iter(cards.map(|(position, card)| item(card.name.clone(), move || tile(shown, position, card))))
+        cards.map(|(position, card)| item(card.name.clone(), move || tile(shown, position, card))).collect()
     };
     let about_dares: Text = Box::new(move || {
         match current(shown.doors).dares.is_done() {
@@ -41,7 +41,7 @@ pub(super) fn doors(shown: Shown) -> AnyView {
     });
     let fixed = |text: &'static str| -> Text { Box::new(move || text.to_owned()) };
     let questions = move || {
-        let mut all = tiles(|doors| &doors.questions, TILES - 2);
+        let mut all: Vec<_> = tiles(|doors| &doors.questions, TILES - 2);
         all.push(tool_tile(Tool::Rules, "is_up_to_date =\n  …", "Your own question"));
         all.push(tool_tile(Tool::Logs, "S1: 1 2 4\nS2: 1 2\nS3: 1 3", "Who can be elected?"));
         all
@@ -90,7 +90,9 @@ fn more(shown: Shown, part: &'static str, label: &'static str) -> AnyView {
 
 fn tile(shown: Shown, position: usize, card: Card) -> AnyView {
     let Card { name, about, bookmark, .. } = card.clone();
-    let (kind, title, summary) = (about.kind, about.title.clone(), about.summary.clone());
+    let kind = about.kind;
+    let title = about.title.clone();
+    let summary = about.summary.clone();
     let picture = match about.first_edit.replacen(" = ", " =\n  ", 1) {
         edit if kind == LessonKind::Question => code(edit),
         _ => still(card),

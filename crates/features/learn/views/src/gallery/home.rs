@@ -102,7 +102,8 @@ pub(crate) fn WelcomeBack() -> impl IntoView {
         }
     });
     let doors = Shown::new(RwSignal::default()).doors;
-    let is_hidden: Flag = Box::new(move || !is_due.get() || doors.with(|it| !it.has_progress() || it.next().is_none()));
+    let is_hidden: Flag =
+        Box::new(move || !is_due.get() || doors.with(|doors| !doors.has_progress() || doors.next().is_none()));
     view! {
         <div class="next-step welcome-back" hidden=is_hidden>
             <p>"Welcome back."</p>

@@ -24,7 +24,8 @@ fn among(shown: Shown, mut names: Vec<String>) -> Vec<String> {
     names
 }
 
-/// Shows the words and the tools that a search has found, the path, the questions about edits, the cards that the path does not name, and found rules.
+/// Shows the words and the tools that a search has found, the path, the questions about edits, the cards that the path
+/// does not name, and found rules.
 pub(super) fn all_cards(shown: Shown) -> AnyView {
     let stations = list(Box::new(move || {
         let stations = current(shown.outline).stations.into_iter().enumerate();
@@ -67,7 +68,8 @@ fn part(name: &'static str, heading: &'static str, shown: Shown, items: fn(Shown
 /// Returns the explanation of the word that a person has searched for.
 fn meanings(shown: Shown) -> Vec<Item> {
     let meaning = |word: &Word| {
-        let (title, meaning) = (word.title.clone(), word.meaning.clone());
+        let title = word.title.clone();
+        let meaning = word.meaning.clone();
         item(word.key.clone(), move || {
             view! {
                 <li class="card meaning" data-own-text="">
@@ -79,7 +81,7 @@ fn meanings(shown: Shown) -> Vec<Item> {
             }
         })
     };
-    Vec::from_iter(glossary().named(&shown.query.get()).map(meaning))
+    glossary().named(&shown.query.get()).map(meaning).into_iter().collect()
 }
 
 /// Returns the cards of the tools that the search has found, or else of the rules.
@@ -123,9 +125,10 @@ fn station(shown: Shown, position: usize, lesson: Card, beneath: Vec<String>) ->
     let name = lesson.name.clone();
     let all = [&beneath[..], std::slice::from_ref(&name)].concat();
     let is_left_out: Flag = Box::new(move || among(shown, all.clone()).is_empty());
-    let is_done = move || current(shown.doors).lessons.0.get(position).is_some_and(|it| it.1 == Reached::All);
+    let is_done = move || current(shown.doors).lessons.0.get(position).is_some_and(|lesson| lesson.1 == Reached::All);
     let beneath = list(Box::new(move || cards(among(shown, beneath.clone()))));
-    let (open, texts) = (opens(name.clone()), texts(lesson));
+    let open = opens(name.clone());
+    let texts = texts(lesson);
     view! {
         <li class="station" class:done=is_done hidden=is_left_out>
             <button class="station-lesson" data-lesson=name on:click=open>
@@ -140,11 +143,12 @@ fn station(shown: Shown, position: usize, lesson: Card, beneath: Vec<String>) ->
 
 fn cards(names: Vec<String>) -> Vec<Item> {
     let cards = names.iter().filter_map(|name| cards::card(name));
-    cards.map(|it| item(it.name.clone(), move || card(it))).collect()
+    cards.map(|entry| item(entry.name.clone(), move || card(entry))).collect()
 }
 
 fn card(card: Card) -> AnyView {
-    let (name, open) = (card.name.clone(), opens(card.name.clone()));
+    let name = card.name.clone();
+    let open = opens(card.name.clone());
     let texts = texts(card);
     view! {
         <li>
@@ -159,7 +163,8 @@ fn card(card: Card) -> AnyView {
 /// Shows what a lesson or another card says about itself, and how far the learner has come in it.
 fn texts(Card { name, about, bookmark, .. }: Card) -> AnyView {
     let About { title, summary, minutes, paper, is_ablated, is_edited, .. } = about.clone();
-    let (kind, assumes_knowledge) = (kind_name(&name, &about), about.level != Level::FirstContact);
+    let kind = kind_name(&name, &about);
+    let assumes_knowledge = about.level != Level::FirstContact;
     let progress = move || {
         let bookmark = bookmark.get();
         let class = if progress::is_done(&about, &bookmark) { "reached ok" } else { "reached" };

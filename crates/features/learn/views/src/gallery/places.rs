@@ -124,7 +124,7 @@ impl Shown {
             doors: Memo::new(move |_| doors_of(outline.get())),
             query,
             found: Memo::new(move |_| {
-                Some(query.get()).filter(|it| !it.trim().is_empty()).map(|it| search(places(), &it))
+                Some(query.get()).filter(|typed| !typed.trim().is_empty()).map(|typed| search(places(), &typed))
             }),
             lists_all: RwSignal::new(false),
         }
@@ -170,7 +170,8 @@ fn doors_of(outline: Outline) -> Doors {
 
 /// Returns all places, each with the text in which a search looks.
 fn places() -> Vec<(Place, String)> {
-    let (path, glossary) = (learning_path::path().unwrap_or_default(), glossary());
+    let path = learning_path::path().unwrap_or_default();
+    let glossary = glossary();
     let mut all = Vec::new();
     for card in cards::all().get() {
         let text = path.searched_text(&card.name, &card.about, &glossary, &translated);

@@ -30,7 +30,8 @@ pub(super) fn still(card: Card) -> AnyView {
 }
 
 fn shapes(still: &Still) -> Vec<Item> {
-    let (count, mut all) = (still.0.len(), Vec::new());
+    let count = still.0.len();
+    let mut all = Vec::new();
     let mut add = |class: &'static str, term: Term, path: String| {
         let colour = term_variable(term);
         all.push(item(all.len().to_string(), move || view! { <path class=class style:--c=colour d=path /> }));
@@ -68,7 +69,9 @@ fn shapes(still: &Still) -> Vec<Item> {
                 (_, true) => "still-entry filled",
                 (_, false) => "still-entry",
             };
-            let (x, width, height) = (left + CELL * column as f64, 0.66 * CELL, 0.6 * row);
+            let x = left + CELL * column as f64;
+            let width = 0.66 * CELL;
+            let height = 0.6 * row;
             add(class, term, format!("M{x:.3} {top:.3}h{width:.3}v{height:.3}h-{width:.3}Z"));
         }
     }

@@ -1,4 +1,5 @@
-//! The text and the buttons of a dare: its position, the moves so far, the choice of a timer, hints, and what follows a win.
+//! The text and the buttons of a dare: its position, the moves so far, the choice of a timer, hints, and what follows a
+//! win.
 
 use learn::state::moves::{Move, moves};
 use leptos::prelude::*;
@@ -34,7 +35,7 @@ thread_local! {
 /// Returns the parts of the panel's body.
 pub(super) fn parts(view: &LessonView, dare: &DareView) -> Vec<Item> {
     let task = view.task.iter().filter(|_| !is_won(view));
-    let mut parts = Vec::from_iter(task.map(|task| paragraph(0, "asked", &task.text)));
+    let mut parts: Vec<_> = task.map(|task| paragraph(0, "asked", &task.text)).collect();
     parts.push(item("moves".to_owned(), move_list));
     let hints = dare.hints.iter().take(shown_hints(view)).filter(|_| !is_won(view));
     parts.extend(hints.map(|hint| paragraph(0, "because hint", hint)));
@@ -110,7 +111,8 @@ fn waiting_nodes(model: &Model) -> Vec<NodeId> {
     running.map(|node| node.id).collect()
 }
 
-/// Returns what the guide at the player offers in a dare: the moves, the choice of a timer, or after a win the comparison.
+/// Returns what the guide at the player offers in a dare: the moves, the choice of a timer, or after a win the
+/// comparison.
 pub(crate) fn guide() -> impl IntoView {
     let is_dare = Memo::new(|_| with_lesson(|view| view.dare().is_some()));
     move || {

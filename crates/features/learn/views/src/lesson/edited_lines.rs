@@ -12,7 +12,8 @@ use super::{awaits_goal, is_asking};
 /// Returns each edited line of the step.
 pub(super) fn lines(view: &LessonView) -> impl Iterator<Item = Item> {
     view.edits.all().iter().map(|edit: &Edit| {
-        let (edited, own) = (trace::edits::text(edit), edit.line().body());
+        let edited = trace::edits::text(edit);
+        let own = edit.line().body();
         item(edited.clone(), move || {
             view! {
                 <p class="edited-line">
@@ -27,7 +28,7 @@ pub(super) fn lines(view: &LessonView) -> impl Iterator<Item = Item> {
 /// Returns the button at the end of a lesson with edits. Earlier, the sheet could give the answer away.
 pub(super) fn offer(view: &LessonView) -> Option<Item> {
     let is_at_end = view.bookmark.step + 1 == view.about.steps && !is_asking(view) && !awaits_goal(view);
-    let text = Vec::from_iter(view.edits.all().iter().map(trace::edits::text)).join("; ");
+    let text = view.edits.all().iter().map(trace::edits::text).collect::<Vec<_>>().join("; ");
     (is_at_end && !text.is_empty()).then(|| {
         item(format!("0 {text}"), move || {
             let open = act(move || send(Command::OpenRules(Some(text.clone()))));

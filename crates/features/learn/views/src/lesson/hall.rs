@@ -10,7 +10,8 @@ use web_sys::KeyboardEvent;
 
 use super::{go_on, turn};
 
-/// The switch for large type. From now on, arrow keys turn the steps: in the lesson panel, and with large type anywhere.
+/// The switch for large type. From now on, arrow keys turn the steps: in the lesson panel, and with large type
+/// anywhere.
 #[component]
 pub(super) fn HallButton() -> impl IntoView {
     let is_large = RwSignal::new(stored_settings::address_says("hall", "on"));
@@ -35,7 +36,7 @@ pub(super) fn HallButton() -> impl IntoView {
             aria-label="Large type"
             title="Large type for a lecture hall; ← and → turn the steps"
             aria-pressed=move || pressed(is_large.get())
-            on:click=act(move || is_large.update(|it| *it = !*it))
+            on:click=act(move || is_large.update(|is_large| *is_large = !*is_large))
         ></button>
     }
 }

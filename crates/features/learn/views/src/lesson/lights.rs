@@ -18,7 +18,8 @@ use web_sys::FocusOptions;
 /// Starts to follow the open lesson.
 pub(super) fn follow() {
     Effect::new(|before: Option<Option<LessonView>>| {
-        let (before, view) = (before.flatten(), learning().lesson.get());
+        let before = before.flatten();
+        let view = learning().lesson.get();
         let lights = |view: &Option<LessonView>| view.as_ref().map(|view| view.lights.clone()).unwrap_or_default();
         // A frame with a single panel keeps showing that panel.
         if browser::find("[data-embed]:not([data-embed=lesson], [data-embed=page])").is_some() {
@@ -42,7 +43,8 @@ fn unfold_for(view: Option<&LessonView>) {
     thread_local! {
         static HAS_UNFOLDED: Cell<bool> = const { Cell::new(false) };
     }
-    let (model, is_needed) = (model(), view.is_some_and(|view| view.lights.area == Some(Area::Load)));
+    let model = model();
+    let is_needed = view.is_some_and(|view| view.lights.area == Some(Area::Load));
     if is_needed != HAS_UNFOLDED.get() && !(is_needed && model.is_unfolded(Part::Queue)) {
         HAS_UNFOLDED.set(is_needed);
         send(if is_needed { Command::Unfold(Part::Queue) } else { Command::Fold(Part::Queue) });
@@ -50,7 +52,7 @@ fn unfold_for(view: Option<&LessonView>) {
 }
 
 fn lead_to(before: Option<&LessonView>, view: &LessonView) {
-    let same_step = before.filter(|it| (&it.name, it.bookmark.step) == (&view.name, view.bookmark.step));
+    let same_step = before.filter(|before| (&before.name, before.bookmark.step) == (&view.name, view.bookmark.step));
     if same_step.is_none() {
         // A card would cover the new text.
         send(Command::ShowTab(SideTab::Story));
@@ -69,7 +71,7 @@ fn show_text(takes_focus: bool, is_new: bool) {
     let Some(body) = browser::find(".lesson-body") else {
         return;
     };
-    let reply = browser::find(".lesson-body .reply").filter(|_| !is_new);
+    let reply = if is_new { None } else { browser::find(".lesson-body .reply") };
     body.set_scroll_top(reply.map_or(0, |reply| reply.offset_top() - 8));
     // A frame must not take the focus from the page around it.
     if takes_focus && (!browser::is_framed() || browser::document().has_focus().unwrap_or(false)) {

@@ -10,7 +10,7 @@ use views::common::widgets::{act, item, list};
 pub(super) fn sign() -> AnyView {
     list(Box::new(|| {
         let is_shown = learning().is_opening.get() && learning().lesson.read().is_none();
-        Vec::from_iter(is_shown.then(|| item(String::new(), panel)))
+        is_shown.then(|| item(String::new(), panel)).into_iter().collect()
     }))
 }
 

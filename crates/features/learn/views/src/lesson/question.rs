@@ -16,7 +16,8 @@ const POSITIONS: u64 = 100;
 
 pub(super) fn parts(question: &QuestionView) -> Vec<Item> {
     let mut parts = vec![paragraph(0, "asked", &question.text)];
-    let (key, all) = (format!("{question:?}"), question.clone());
+    let key = format!("{question:?}");
+    let all = question.clone();
     match (question.between, &question.reply) {
         (Some(between), None) => parts.push(item(key, move || instant(between))),
         (Some(_), Some(_)) => {}

@@ -52,7 +52,8 @@ fn heading(report: &LogsReport) -> String {
 }
 
 fn describe(report: &LogsReport, cell: LogCell) -> String {
-    let (index, term) = (cell.index, term_of(report, cell).unwrap_or_default());
+    let index = cell.index;
+    let term = term_of(report, cell).unwrap_or_default();
     match fate_of(report, cell) {
         Some(Fate::Safe) => format!("Entry {index} of term {term} is safe: no node without it can ever be elected."),
         Some(Fate::Open { .. }) => format!("Entry {index} of term {term} may still be committed, or be overwritten."),
@@ -77,10 +78,10 @@ fn future(
     let node = move |it: &LogsReport| Some(it.given.nodes.get(leader(fate_of(it, chosen(it)?)?)?)?.name.clone());
     let show = act(move || chosen_cell().get_untracked().map(wanted).into_iter().for_each(run));
     view! {
-        <p class="setup-future" hidden=unless(move |it| node(it).is_some())>
+        <p class="setup-future" hidden=unless(move |report| node(report).is_some())>
             <span>{words}</span>
             " "
-            <b data-own-text="">{report_text(move |it| node(it).unwrap_or_default())}</b>
+            <b data-own-text="">{report_text(move |report| node(report).unwrap_or_default())}</b>
             " "
             <button data-do=name hidden=unless(has_run) on:click=show>
                 {label}
@@ -143,9 +144,9 @@ pub(super) fn section() -> AnyView {
                 )}
             </div>
             <div class="setup-edits">
-                {edit_button("Lower its term", |it| Some(LogEdit::ChangeTerm(chosen(it)?, -1)))}
-                {edit_button("Raise its term", |it| Some(LogEdit::ChangeTerm(chosen(it)?, 1)))}
-                {edit_button("Cut from here", |it| chosen(it).map(LogEdit::Cut))}
+                {edit_button("Lower its term", |report| Some(LogEdit::ChangeTerm(chosen(report)?, -1)))}
+                {edit_button("Raise its term", |report| Some(LogEdit::ChangeTerm(chosen(report)?, 1)))}
+                {edit_button("Cut from here", |report| chosen(report).map(LogEdit::Cut))}
                 {edit_button("One node more", |_| Some(LogEdit::AddNode))}
                 {edit_button("One node fewer", |_| Some(LogEdit::RemoveNode))}
             </div>
@@ -193,21 +194,22 @@ fn entry(cell: LogCell) -> AnyView {
     let term = move |report: &LogsReport| term_of(report, cell).unwrap_or_default();
     let is = move |so: fn(&LogsReport, LogCell) -> bool| unless(move |report| !so(report, cell));
     // Tab stops once in each log. The arrow keys lead on from there.
-    let is_stop =
-        move |it: &LogsReport| chosen(it).filter(|it| it.row == cell.row).map_or(1, |it| it.index) == cell.index;
+    let is_stop = move |it: &LogsReport| {
+        chosen(it).filter(|chosen| chosen.row == cell.row).map_or(1, |chosen| chosen.index) == cell.index
+    };
     view! {
         <button
             data-cell=format!("{} {}", cell.row, cell.index)
-            data-hue=report_text(move |it| (term(it) % 5).to_string())
+            data-hue=report_text(move |report| (term(report) % 5).to_string())
             class:safe=is(|it, cell| fate_of(it, cell) == Some(Fate::Safe))
             class:doomed=is(is_doomed)
             class:culprit=is(|it, cell| it.culprits.contains(&cell))
-            tabindex=report_text(move |it| if is_stop(it) { "0" } else { "-1" }.to_owned())
-            aria-label=report_text(move |it| describe(it, cell))
-            aria-current=report_text(move |it| pressed(chosen(it) == Some(cell)))
+            tabindex=report_text(move |report| if is_stop(report) { "0" } else { "-1" }.to_owned())
+            aria-label=report_text(move |report| describe(report, cell))
+            aria-current=report_text(move |report| pressed(chosen(report) == Some(cell)))
             on:click=act(move || chosen_cell().set(Some(cell)))
         >
-            {report_text(move |it| term(it).to_string())}
+            {report_text(move |report| term(report).to_string())}
         </button>
     }
     .into_any()

@@ -8,7 +8,7 @@ use super::{answered, can_run, report_text, run, unless};
 
 fn winners(report: &LogsReport) -> String {
     let winners = report.given.nodes.iter().zip(&report.candidates).filter(|(_, it)| it.can_win);
-    Vec::from_iter(winners.map(|(node, _)| node.name.as_str())).join(", ")
+    winners.map(|(node, _)| node.name.as_str()).collect::<Vec<_>>().join(", ")
 }
 
 pub(super) fn section() -> AnyView {

@@ -12,7 +12,8 @@ use crate::messages::Rise;
 const FIRST_PARTS: u64 = 16;
 /// The most instants at which futures begin.
 const POINTS_MAX: usize = 64;
-/// The number of futures in a batch, and at each instant in the end. Both ends of the steepest rise get [`STEEPEST_WEIGHT`] times as many.
+/// The number of futures in a batch, and at each instant in the end. Both ends of the steepest rise get
+/// [`STEEPEST_WEIGHT`] times as many.
 const BATCH: u32 = 25;
 const FUTURES: u32 = 200;
 const STEEPEST_WEIGHT: u32 = 4;
@@ -23,7 +24,8 @@ const Z: f64 = 1.96;
 
 /// The futures of all instants before an outcome.
 ///
-/// Run the futures that [`Curve::plan`] returns, and pass their results to [`Curve::count`], in any order, until [`Curve::is_finished`].
+/// Run the futures that [`Curve::plan`] returns, and pass their results to [`Curve::count`], in any order, until
+/// [`Curve::is_finished`].
 pub(super) struct Curve {
     /// The first instant, each later one at which something happened, and that of the outcome.
     instants: Vec<Instant>,
@@ -80,7 +82,8 @@ impl Curve {
     pub(super) fn count(&mut self, at: Instant, tried: u32, hits: u32) {
         let position = self.instants.binary_search(&at).ok();
         if let Some(point) = position.and_then(|position| self.points.get_mut(&position)) {
-            (point.tried, point.hits) = (point.tried + tried, point.hits + hits);
+            point.tried += tried;
+            point.hits += hits;
         }
     }
 
@@ -113,7 +116,8 @@ impl Curve {
         let known = self.known();
         let mut estimates = Vec::from_iter(known.first().map(|first| first.estimate));
         for pair in known.windows(2) {
-            let (earlier, at) = (pair[0].estimate, pair[1].estimate.at);
+            let earlier = pair[0].estimate;
+            let at = pair[1].estimate.at;
             estimates.extend((pair[1].position == pair[0].position + 1).then_some(Estimate { at, ..earlier }));
             estimates.push(pair[1].estimate);
         }
@@ -128,7 +132,8 @@ impl Curve {
     /// Returns the same rises, each with the positions of its instants.
     fn placed_rises(&self) -> Vec<([usize; 2], Rise)> {
         let rise = |pair: &[Known]| {
-            let (earlier, later) = (pair[0], pair[1]);
+            let earlier = pair[0];
+            let later = pair[1];
             let rise = Rise {
                 from: earlier.estimate.at,
                 to: later.estimate.at,
@@ -144,7 +149,8 @@ impl Curve {
         rises
     }
 
-    /// Returns the middle of the highest rise that may still hide the steepest step, unless futures are on their way there.
+    /// Returns the middle of the highest rise that may still hide the steepest step, unless futures are on their way
+    /// there.
     fn next_split(&self) -> Option<usize> {
         let rises = self.placed_rises();
         let steepest = rises.iter().find(|(_, rise)| rise.is_one_step);
@@ -171,7 +177,9 @@ impl Curve {
         let mut known: Vec<Known> =
             tried.map(|(position, point)| point.known(*position, self.instants[*position])).collect();
         let position = self.instants.len() - 1;
-        let (at, share, range) = (self.instants[position], 1.0, (1.0, 1.0));
+        let at = self.instants[position];
+        let share = 1.0;
+        let range = (1.0, 1.0);
         known.extend(self.has_shape().then_some(Known {
             position,
             estimate: Estimate { at, share, range },
@@ -182,9 +190,11 @@ impl Curve {
 }
 
 impl Point {
-    /// Returns the share with Wilson's interval, and the variance of Agresti and Caffo for a difference. Both also hold near 0 and 1.
+    /// Returns the share with Wilson's interval, and the variance of Agresti and Caffo for a difference. Both also hold
+    /// near 0 and 1.
     fn known(self, position: usize, at: Instant) -> Known {
-        let (tried, hits) = (f64::from(self.tried), f64::from(self.hits));
+        let tried = f64::from(self.tried);
+        let hits = f64::from(self.hits);
         let share = hits / tried;
         let middle = (hits + Z * Z / 2.0) / (tried + Z * Z);
         let half = Z * (hits * (1.0 - share) + Z * Z / 4.0).sqrt() / (tried + Z * Z);

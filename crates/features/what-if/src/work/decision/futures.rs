@@ -88,7 +88,8 @@ pub(super) struct Excerpt {
     pub(super) segments: Vec<NodeSegment>,
 }
 
-/// Runs the futures of one question. Create it from the answer to [`Begin`](crate::messages::DecisionRequest::Begin), and pass it each batch.
+/// Runs the futures of one question. Create it from the answer to [`Begin`](crate::messages::DecisionRequest::Begin),
+/// and pass it each batch.
 pub struct OtherSeeds {
     setup: Setup,
     /// The world of a scenario at the first instant. A tape lacks its faults, disks and checkers.
@@ -119,7 +120,9 @@ impl OtherSeeds {
     }
 
     fn tally(&self, Batch { at, numbers, start }: Batch) -> Result<Tally, String> {
-        let (tried, mut hits, mut simulated_us) = (numbers.len() as u32, 0, 0);
+        let tried = numbers.len() as u32;
+        let mut hits = 0;
+        let mut simulated_us = 0;
         let mut count = |is_hit: bool, end: Instant| {
             hits += u32::from(is_hit);
             simulated_us += end.since(at).0;
@@ -127,7 +130,7 @@ impl OtherSeeds {
         // No two instants share their seed, so that their errors are independent.
         let seeds = numbers.map(|number| (at.0 << 16) ^ u64::from(number));
         let is_after_plan = matches!(self.setup.plan, Plan::Scenario { is_after_plan: true, .. });
-        if let Some(first) = self.simulation.as_ref().filter(|_| is_after_plan) {
+        if is_after_plan && let Some(first) = self.simulation.as_ref() {
             for (is_hit, end) in seeds.map(|seed| self.finish_scenario(first, (at, seed))) {
                 count(is_hit, end);
             }
@@ -142,7 +145,8 @@ impl OtherSeeds {
             }
         } else {
             let start: Start = codec::decode(&start).map_err(|why| why.to_string())?;
-            let (state, past) = (start.state.replay(), start.past.as_ref().map(Excerpt::replay));
+            let state = start.state.replay();
+            let past = start.past.as_ref().map(Excerpt::replay);
             for seed in seeds {
                 let mut future = start.from.world(&state.tape, seed, |_| None);
                 // A branch's seed does not reach the nodes that run already.
@@ -160,8 +164,8 @@ impl OtherSeeds {
         Ok(known.unwrap_or_else(|| needs_checkers && world.judge_answers().is_err()))
     }
 
-    /// Reports whether a future has the outcome after the plan of a scenario, and when it ends. The simulator's last steps cannot be
-    /// entered in the middle, so each future repeats the run from `first` until its seed changes.
+    /// Reports whether a future has the outcome after the plan of a scenario, and when it ends. The simulator's last
+    /// steps cannot be entered in the middle, so each future repeats the run from `first` until its seed changes.
     fn finish_scenario(&self, first: &World, reseed: (Instant, u64)) -> (bool, Instant) {
         let goal = &self.setup.outcome.goal;
         let needs_checkers = matches!(goal, Goal::Breaks(_));
@@ -169,8 +173,10 @@ impl OtherSeeds {
         let last = if needs_checkers { Instant::NEVER } else { self.setup.until };
         let mut has_won = None;
         let ended = sim::run_with_other_seed(first, reseed, last, |event| {
-            if let (None, RunEventKind::Reported { node, event: reported }) = (has_won, &event.what) {
-                has_won = wins(goal, *node, reported).filter(|_| event.at > reseed.0);
+            if has_won.is_none()
+                && let RunEventKind::Reported { node, event: reported } = &event.what
+            {
+                has_won = if event.at > reseed.0 { wins(goal, *node, reported) } else { None };
             }
         });
         let is_hit = has_won.unwrap_or(needs_checkers && ended.violation.is_some());
@@ -192,9 +198,11 @@ impl OtherSeeds {
         Ok(is_lost || past.is_some_and(|past| is_violated(world, past, start)))
     }
 
-    /// Runs a future with the actions that are still to come. Returns whether it has the outcome, if a single step shows that.
+    /// Runs a future with the actions that are still to come. Returns whether it has the outcome, if a single step
+    /// shows that.
     fn follow(&self, world: &mut World) -> Result<Option<bool>, String> {
-        let (began, events_max) = (world.now(), world.events() + EVENTS_AT_ONCE_MAX);
+        let began = world.now();
+        let events_max = world.events() + EVENTS_AT_ONCE_MAX;
         let actions = self.setup.plan.actions();
         let actions = &actions[actions.partition_point(|(at, _)| *at <= began)..];
         let mut watch = Watch::new(&self.setup.outcome.goal, world);
@@ -248,7 +256,8 @@ impl Excerpt {
     }
 }
 
-/// Replays and checks segments. `start` gets the run when it has the states at `from`, and must not yet know the nodes that boot later.
+/// Replays and checks segments. `start` gets the run when it has the states at `from`, and must not yet know the nodes
+/// that boot later.
 fn replayed(
     members: &[NodeId],
     from: Instant,
@@ -277,7 +286,8 @@ fn add_all(run: &mut CheckedRun, segments: Vec<NodeSegment>) {
 
 /// Reports whether the checkers find a violation in a future that has ended. `past` leads to its first instant.
 fn is_violated(world: &mut World, past: &CheckedRun, start: &Start) -> bool {
-    let (at, segments) = (start.state.from, world.take_segments());
+    let at = start.state.from;
+    let segments = world.take_segments();
     let mut run = replayed(&start.state.members, at, segments, |run| {
         run.start_after(past, at);
         run.remember_commit(start.commit);
@@ -293,10 +303,10 @@ fn aimed(world: &World, act: &UserAction, substitutes: &mut BTreeMap<MessageId, 
         return act.clone();
     };
     let receiver = world.nodes().filter(|node| node.view().id == to);
-    let on_link = receiver.flat_map(|node| node.arriving()).filter(|it| it.message.from == message.from);
+    let on_link = receiver.flat_map(|node| node.arriving()).filter(|arriving| arriving.message.from == message.from);
     let wanted = substitutes.get(&message).copied().unwrap_or(message);
     let found = on_link.min_by_key(|it: &Arriving| (it.message != wanted, it.arrives));
-    let substitute = found.map_or(wanted, |it| it.message);
+    let substitute = found.map_or(wanted, |arriving| arriving.message);
     substitutes.insert(message, substitute);
     UserAction::AlterMessage { to, message: substitute, action }
 }

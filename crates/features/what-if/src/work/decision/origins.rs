@@ -14,7 +14,8 @@ use super::futures::{Action, Excerpt, Plan, Setup, Start};
 use super::outcome::{Goal, Outcome, running_at};
 use crate::work::schedule::recorded_actions;
 
-/// A future may reach the outcome later than the run did, by so many of the longest election timeouts, and at most by this time.
+/// A future may reach the outcome later than the run did, by so many of the longest election timeouts, and at most by
+/// this time.
 const LATE_TIMEOUTS: u64 = 2;
 const LATE_MAX: Duration = Duration::from_millis(10_000);
 /// How much of the run before a future its checkers see, in microseconds.
@@ -29,7 +30,8 @@ pub(super) fn first_instant(
     outcome: Instant,
     seconds: u8,
 ) -> Result<(Instant, Option<&'static str>), String> {
-    let (mut from, mut limit) = (Instant(outcome.0.saturating_sub(u64::from(seconds) * 1_000_000)), None);
+    let mut from = Instant(outcome.0.saturating_sub(u64::from(seconds) * 1_000_000));
+    let mut limit = None;
     let simulated = recording.lineage(run, outcome).skip(1).find(|(part, _)| part.scenario.is_some());
     if let Some((_, left)) = simulated.filter(|(_, left)| from < *left) {
         from = left;
@@ -37,7 +39,8 @@ pub(super) fn first_instant(
     }
     let stored = recording.first_known(run).max(run.event_index.first());
     if from < stored || from == Instant(0) {
-        (from, limit) = (from.max(stored), Some("The stored run has no earlier instant."));
+        from = from.max(stored);
+        limit = Some("The stored run has no earlier instant.");
     }
     if from >= outcome {
         return Err("No instant before this outcome can be continued.".to_owned());
@@ -86,7 +89,8 @@ fn actions(recording: &Recording, run: &Run, from: Instant, until: Instant) -> V
     actions
 }
 
-/// Returns an instant of a run's own tape as an encoded [`Start`]. A scenario needs none, because the Worker runs it up to there.
+/// Returns an instant of a run's own tape as an encoded [`Start`]. A scenario needs none, because the Worker runs it up
+/// to there.
 pub(super) fn start(run: &Run, at: Instant, goal: &Goal) -> Result<Vec<u8>, String> {
     if run.scenario.is_some() {
         return Ok(Vec::new());
@@ -118,8 +122,8 @@ pub(super) fn start(run: &Run, at: Instant, goal: &Goal) -> Result<Vec<u8>, Stri
     Ok(start)
 }
 
-/// Returns the sessions of the clients without a call, each with the number of its next write. Without them, a write would need a commit more
-/// than in the run, and would never reach the log of a leader that is cut off.
+/// Returns the sessions of the clients without a call, each with the number of its next write. Without them, a write
+/// would need a commit more than in the run, and would never reach the log of a leader that is cut off.
 fn idle_sessions(run: &Run, at: Instant, work: &InProgress) -> Vec<(SessionId, Sequence)> {
     let mut sessions = BTreeMap::new();
     for (_, client, event) in run.client_events().filter(|(when, ..)| *when <= at) {

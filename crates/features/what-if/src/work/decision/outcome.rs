@@ -26,7 +26,8 @@ pub(super) struct Outcome {
 /// What a future must have to count as the same outcome.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) enum Goal {
-    /// The node is the first leader after the term `previous`. In the run it won `term`; a split vote can make that another one.
+    /// The node is the first leader after the term `previous`. In the run it won `term`; a split vote can make that
+    /// another one.
     Wins { node: NodeId, term: Term, previous: Term },
     /// A node removes the entry of this push from its log.
     Overwritten(Write),
@@ -54,7 +55,7 @@ pub(super) fn offer(recording: &Recording) -> OfferedOutcomes {
     let offered =
         |outcome: &Outcome| OfferedOutcome { at: outcome.at, title: outcome.title(), key: codec::encode(outcome) };
     OfferedOutcomes {
-        latest: outcomes.iter().rposition(|it| it.at <= shown).unwrap_or(0),
+        latest: outcomes.iter().rposition(|outcome| outcome.at <= shown).unwrap_or(0),
         all: outcomes.iter().map(offered).collect(),
     }
 }
@@ -62,7 +63,8 @@ pub(super) fn offer(recording: &Recording) -> OfferedOutcomes {
 /// Returns the outcomes of the shown run, oldest first. Of a frequent kind, it returns those nearest to an instant.
 pub(super) fn around(recording: &Recording, near: Instant) -> Vec<Outcome> {
     let run = recording.run_shown();
-    let (index, first) = (&run.event_index, recording.first_known(run));
+    let index = &run.event_index;
+    let first = recording.first_known(run);
     let is_listed = |mark: &Mark| matches!(mark.kind, MarkKind::Elected { .. } | MarkKind::Truncated { .. });
     let marks = index.rare_marks().filter(|mark| mark.at > first && is_listed(mark));
     let (mut elections, mut removals): (Vec<Mark>, Vec<Mark>) =
@@ -80,7 +82,8 @@ pub(super) fn around(recording: &Recording, near: Instant) -> Vec<Outcome> {
         outcomes.extend(goal.map(|goal| Outcome { at: mark.at, goal }));
     }
     outcomes.extend(loss);
-    let (violated, goal) = (index.first_violated_at().filter(|at| *at > first), Goal::Breaks(lost));
+    let violated = index.first_violated_at().filter(|at| *at > first);
+    let goal = Goal::Breaks(lost);
     outcomes.extend(violated.map(|at| Outcome { at, goal }));
     outcomes.sort_by_key(|outcome| outcome.at);
     outcomes
@@ -95,7 +98,8 @@ pub(super) fn write_of(entry: &Entry<Command>) -> Option<&Write> {
 }
 
 fn goal_of(recording: &Recording, run: &Run, Mark { at, node, kind }: Mark) -> Option<Goal> {
-    let (index, before) = (&run.event_index, Instant(at.0 - 1));
+    let index = &run.event_index;
+    let before = Instant(at.0 - 1);
     match kind {
         MarkKind::Elected { term, .. } => {
             let spans = index.members().iter().flat_map(|id| index.spans(*id, Instant(0), before));

@@ -21,7 +21,7 @@ impl Decision {
         let ((tried, planned), is_finished) = (self.curve.progress(), self.curve.is_finished());
         let rises = self.curve.rises();
         let has_answer = self.curve.has_shape() && self.curve.has_hits();
-        let rise = rises.first().copied().filter(|_| has_answer);
+        let rise = if has_answer { rises.first().copied() } else { None };
         let step = rise.filter(|rise| rise.is_one_step);
         if let Some(step) = step.filter(|step| self.named.0 != (step.from, step.to)) {
             self.named = ((step.from, step.to), events(recording, run, step, &self.outcome.goal));
@@ -55,14 +55,18 @@ impl Decision {
     }
 
     fn notes_on(&self, rise: Rise, others: &[Rise]) -> Vec<String> {
-        let (before, after) = (percent(rise.before), percent(rise.after));
-        let (height, margin) = (height_of(rise), margin_of(rise.margin));
+        let before = percent(rise.before);
+        let after = percent(rise.after);
+        let height = height_of(rise);
+        let margin = margin_of(rise.margin);
         let mut notes = vec![format!(
             "The likelihood rises from {before} % to {after} %: by {height} ± {margin} points, with 95 % confidence."
         )];
         let is_as_steep = |other: &&Rise| rise.height() - other.height() <= rise.margin.hypot(other.margin);
         if let Some(other) = others.first().filter(is_as_steep) {
-            let (at, height, margin) = (seconds(other.to), height_of(*other), margin_of(other.margin));
+            let at = seconds(other.to);
+            let height = height_of(*other);
+            let margin = margin_of(other.margin);
             notes.push(format!("The rise at {at} may be as steep: {height} ± {margin} points."));
         }
         notes
@@ -74,7 +78,8 @@ impl Decision {
             let note = "No rise of the likelihood stands out from chance.";
             return ("No single event decides".to_owned(), vec![note.to_owned()]);
         };
-        let (low, high) = ((first.range.0 * 100.0).floor(), (first.range.1 * 100.0).ceil());
+        let low = (first.range.0 * 100.0).floor();
+        let high = (first.range.1 * 100.0).ceil();
         let notes = vec![
             format!("The likelihood is already {low} % to {high} % there, with 95 % confidence."),
             "The state at that instant and the run's own actions and faults leave little to chance.".to_owned(),
@@ -98,7 +103,8 @@ fn margin_of(margin: f64) -> i32 {
 }
 
 fn headline_of(rise: Rise) -> String {
-    let (from, to) = (seconds(rise.from), seconds(rise.to));
+    let from = seconds(rise.from);
+    let to = seconds(rise.to);
     match rise.is_one_step {
         true if rise.after >= DECIDED => format!("Decided at {to}"),
         true => format!("Steepest rise at {to}"),
@@ -106,27 +112,32 @@ fn headline_of(rise: Rise) -> String {
     }
 }
 
-/// Returns what happened in one step of the curve, each with a detail. Only a draw changes the likelihood, so the draws come first.
+/// Returns what happened in one step of the curve, each with a detail. Only a draw changes the likelihood, so the draws
+/// come first.
 fn events(recording: &Recording, run: &Run, step: Rise, goal: &Goal) -> Vec<(String, String)> {
-    let (index, from) = (&run.event_index, Instant(step.from.0 + 1));
-    let (before, after) = (running_at(recording, run, step.from), running_at(recording, run, step.to));
+    let index = &run.event_index;
+    let from = Instant(step.from.0 + 1);
+    let before = running_at(recording, run, step.from);
+    let after = running_at(recording, run, step.to);
     let has_drawn = |node: &&Node| {
         let view = node.view();
         let mut earlier = before.iter().map(Node::view);
-        view.role != Role::Leader && !earlier.any(|it| it.id == view.id && it.timeout == view.timeout)
+        view.role != Role::Leader && !earlier.any(|other| other.id == view.id && other.timeout == view.timeout)
     };
     let mut drawers: Vec<&Node> = after.iter().filter(has_drawn).collect();
     drawers.sort_by_key(|node| node.view().deadline);
     // A candidate's requests matter more than the timeout for its next attempt.
     let (followers, candidates): (Vec<_>, Vec<_>) =
-        drawers.into_iter().partition(|it| it.view().role == Role::Follower);
+        drawers.into_iter().partition(|drawer| drawer.view().role == Role::Follower);
     let is_winner = |id: NodeId| matches!(goal, Goal::Wins { node, .. } if *node == id);
     let helps =
         |flight: &Flight| (is_winner(flight.id.from) || is_winner(flight.to)) != (flight.end == FlightEnd::Lost);
     let sent = index.sent_within(from, step.to);
-    let mut sent: Vec<Flight> = sent.filter(|it| matches!(it.end, FlightEnd::Arrives | FlightEnd::Lost)).collect();
+    let mut sent: Vec<Flight> =
+        sent.filter(|flight| matches!(flight.end, FlightEnd::Arrives | FlightEnd::Lost)).collect();
     sent.sort_by_key(|flight| !helps(flight));
-    let (lost, sent): (Vec<_>, Vec<_>) = sent.into_iter().partition(|it| it.end == FlightEnd::Lost && helps(it));
+    let (lost, sent): (Vec<_>, Vec<_>) =
+        sent.into_iter().partition(|flight| flight.end == FlightEnd::Lost && helps(flight));
     let marks = index.marks_within(from, step.to);
     let (wins, marks): (Vec<_>, Vec<_>) = marks.partition(|mark| matches!(mark.kind, MarkKind::Elected { .. }));
 
@@ -143,6 +154,8 @@ fn events(recording: &Recording, run: &Run, step: Rise, goal: &Goal) -> Vec<(Str
 
 fn draw_of(node: &Node) -> (String, String) {
     let view = node.view();
-    let (id, ms, deadline) = (view.id, (view.timeout.0 + 500) / 1_000, seconds(view.deadline));
+    let id = view.id;
+    let ms = (view.timeout.0 + 500) / 1_000;
+    let deadline = seconds(view.deadline);
     (format!("{id} draws an election timeout of {ms} ms"), format!("its timer is due at {deadline}"))
 }

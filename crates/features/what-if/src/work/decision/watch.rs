@@ -30,7 +30,8 @@ impl<'a> Watch<'a> {
         watch
     }
 
-    /// Returns whether the future has the outcome, if the last step has settled that. A simulation ends if it `is_violated`.
+    /// Returns whether the future has the outcome, if the last step has settled that. A simulation ends if it
+    /// `is_violated`.
     pub(super) fn look(&mut self, world: &World, is_violated: bool) -> Option<bool> {
         let known = world.touched().and_then(|id| self.look_at(world, id));
         known.or(is_violated.then_some(matches!(self.goal, Goal::Breaks(_))))
@@ -49,7 +50,8 @@ impl<'a> Watch<'a> {
 
     /// Reports whether a node had an entry with the write at the last look, and has removed it since.
     fn has_removed(&mut self, node: &Node, write: &Write, events: &[(Instant, NodeEvent)]) -> bool {
-        let (view, boot) = (node.view(), node.boot_number());
+        let view = node.view();
+        let boot = node.boot_number();
         let last_from = |first: LogIndex| {
             (first.0..=view.last_index().0).rev().map(LogIndex).find_map(|index| {
                 let entry = view.entry(index)?;
@@ -83,7 +85,8 @@ pub(super) fn wins(goal: &Goal, id: NodeId, event: &NodeEvent) -> Option<bool> {
     (won > previous || (id == *node && won >= term)).then_some(id == *node)
 }
 
-/// Reports whether a future that began at `began` has answered the write, or the run had by then, and whether it is lost now.
+/// Reports whether a future that began at `began` has answered the write, or the run had by then, and whether it is
+/// lost now.
 pub(super) fn has_lost(world: &World, began: Instant, lost: &LostWrite) -> bool {
     let running: Vec<&Node> = world.nodes().collect();
     if lost.answered <= began {
@@ -92,7 +95,7 @@ pub(super) fn has_lost(world: &World, began: Instant, lost: &LostWrite) -> bool 
     // The future's client may send it in another session.
     let operation = Operation::Write(lost.write.clone());
     let calls = world.history().calls().iter();
-    let answered =
-        calls.filter(|call| call.operation == operation && call.returned.is_some_and(|it| it.result.is_ok()));
+    let answered = calls
+        .filter(|call| call.operation == operation && call.returned.is_some_and(|returned| returned.result.is_ok()));
     (answered.filter_map(|call| call.key)).any(|key| is_write_lost(&running, key, &lost.write))
 }

@@ -43,7 +43,8 @@ impl WhatIfs<'_> {
         let first = passage.sentences.first();
         match (kind, self.before_election(), first.map(|told| &told.claim)) {
             (Kind::First, Some(at), _) => {
-                let (cluster, winner) = (cluster_at(at), leader_at(passage.until));
+                let cluster = cluster_at(at);
+                let winner = leader_at(passage.until);
                 let was_first = |id: NodeId| {
                     passage
                         .sentences
@@ -59,7 +60,8 @@ impl WhatIfs<'_> {
                 let cluster = cluster_at(at);
                 let mut able = cluster.members();
                 able.retain(|id| Hindrance::of(&cluster, *id) == Hindrance::Unlucky(*id));
-                // Two candidates make the clearest tie, but the other votes must fall right. If all stand, each has only its own vote.
+                // Two candidates make the clearest tie, but the other votes must fall right. If all stand, each has
+                // only its own vote.
                 let pairs = able.windows(2).take(TRIES_MAX - 1);
                 let groups = pairs.chain((able.len() > 2).then_some(&able[..]));
                 groups.map(|nodes| Change::Tie(nodes.iter().copied().collect(), at)).collect()
@@ -87,14 +89,17 @@ impl WhatIfs<'_> {
                     .map(Change::Without)
                     .collect()
             }
-            (Kind::Crash, ..) => {
-                Vec::from_iter(first.and_then(|told| Some(Change::Crash(leader_at(told.at)?, told.at + Duration(1)))))
-            }
+            (Kind::Crash, ..) => first
+                .and_then(|told| Some(Change::Crash(leader_at(told.at)?, told.at + Duration(1))))
+                .into_iter()
+                .collect(),
             (Kind::CutOff, None, _) => {
                 let cluster = cluster_at(passage.until);
-                Vec::from_iter(
-                    leader_at(just_before(passage.from)).filter(|id| !cluster.is_isolated(*id)).map(Change::CutOff),
-                )
+                leader_at(just_before(passage.from))
+                    .filter(|id| !cluster.is_isolated(*id))
+                    .map(Change::CutOff)
+                    .into_iter()
+                    .collect()
             }
             _ => Vec::new(),
         }
@@ -102,12 +107,15 @@ impl WhatIfs<'_> {
 
     /// Returns the last instant before any timer of the passage's election is due, if it has an election.
     pub(super) fn before_election(&self) -> Option<Instant> {
-        let (from, told) = (self.passage.from, self.passage.election()?);
-        let (index, cluster) =
-            (&self.recording.run_at(self.run, told).event_index, self.recording.still(self.run, told).cluster());
-        let rivals = Vec::from_iter(
-            cluster.nodes().filter(|node| works(node) && reaches_majority(&cluster, node)).map(|node| node.id),
-        );
+        let from = self.passage.from;
+        let told = self.passage.election()?;
+        let index = &self.recording.run_at(self.run, told).event_index;
+        let cluster = self.recording.still(self.run, told).cluster();
+        let rivals: Vec<_> = cluster
+            .nodes()
+            .filter(|node| works(node) && reaches_majority(&cluster, node))
+            .map(|node| node.id)
+            .collect();
         let spans = rivals.iter().flat_map(|id| index.spans(*id, from, told));
         let starts =
             spans.filter(|span| span.from >= from && matches!(span.role, Role::PreCandidate | Role::Candidate));
@@ -158,7 +166,8 @@ impl WhatIfs<'_> {
             }
             Change::Crash(node, at) => (at, vec![UserAction::Crash(node)]),
             Change::CutOff(node) => {
-                let (moment, simulated) = (self.moment(before), self.recording.run_at(self.run, before).links());
+                let moment = self.moment(before);
+                let simulated = self.recording.run_at(self.run, before).links();
                 let own = moment.nodes.iter().find(|(id, _)| *id == node)?.1.as_ref()?;
                 let cuts = own.links().flat_map(|(peer, link)| {
                     let settings = LinkSettings { cut: true, ..simulated.unwrap_or(link) };
@@ -201,9 +210,11 @@ impl WhatIfs<'_> {
         all
     }
 
-    /// Returns the actions of a journal, and what only the nodes and clients have: the exact settings, and the calls of scripts.
+    /// Returns the actions of a journal, and what only the nodes and clients have: the exact settings, and the calls of
+    /// scripts.
     fn actions_in_journal(&self, run: &Run, journal: &Journal, from: Instant, until: Instant) -> Vec<Repeated> {
-        let (mut acts, moment) = (Vec::new(), self.moment(until));
+        let mut acts = Vec::new();
+        let moment = self.moment(until);
         for (at, action) in journal.actions(until).filter(|(at, _)| *at > from) {
             let own = action.acts.iter().filter_map(|act| match (repetition(act, &moment)?, action.beside) {
                 (UserAction::Submit(operation), Some(id)) => {
@@ -239,7 +250,8 @@ impl WhatIfs<'_> {
             // The nodes of a scenario have perfect links. Only the beginning of an episode can cut or repair any.
             acts.retain(|(_, act)| !matches!(act, UserAction::SetLink { .. }));
             let at = self.passage.from;
-            let (mut old, new) = (cuts_of_scenario(run, from), cuts_of_scenario(run, at));
+            let mut old = cuts_of_scenario(run, from);
+            let new = cuts_of_scenario(run, at);
             old.retain(|cut| !new.contains(cut));
             for cut in &mut old {
                 if let UserAction::SetLink { settings, .. } = cut {
@@ -263,10 +275,10 @@ impl WhatIfs<'_> {
     /// Returns the requests that were sent between two instants, and have arrived.
     fn waves(&self, from: Instant, until: Instant) -> impl Iterator<Item = (Messages, Flight)> {
         let sent = self.recording.run_at(self.run, until).event_index.sent_within(from, until);
-        sent.filter(|it| it.end == FlightEnd::Arrives).filter_map(|it| match it.summary {
-            MessageSummary::RequestVote { .. } => Some((Messages::Votes, it)),
-            MessageSummary::PreVote { .. } => Some((Messages::PreVotes, it)),
-            MessageSummary::Append { .. } => Some((Messages::Copies, it)),
+        sent.filter(|flight| flight.end == FlightEnd::Arrives).filter_map(|flight| match flight.summary {
+            MessageSummary::RequestVote { .. } => Some((Messages::Votes, flight)),
+            MessageSummary::PreVote { .. } => Some((Messages::PreVotes, flight)),
+            MessageSummary::Append { .. } => Some((Messages::Copies, flight)),
             _ => None,
         })
     }
@@ -277,7 +289,7 @@ pub(super) fn can_act(branch: &Run, acts: &[UserAction]) -> bool {
     let node = |id: NodeId| branch.branch.as_ref()?.world.nodes().find(|node| node.view().id == id);
     acts.iter().all(|act| match *act {
         UserAction::AlterMessage { to, message, .. } => {
-            node(to).is_some_and(|node| node.arriving().any(|it| it.message == message))
+            node(to).is_some_and(|node| node.arriving().any(|arriving| arriving.message == message))
         }
         UserAction::Crash(id) | UserAction::FireTimer(id) => node(id).is_some(),
         _ => true,

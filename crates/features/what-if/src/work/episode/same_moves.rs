@@ -1,6 +1,7 @@
 //! Repeats the moves of a dare with its rule, and finds the step at which that rule says no.
 //!
-//! The repetition has the same seed and the same actions at the same instants. So both runs are equal until the rule first decides something.
+//! The repetition has the same seed and the same actions at the same instants. So both runs are equal until the rule
+//! first decides something.
 
 use page_protocol::{Check, Finding, RunId};
 use raft_core::{Instant, Rule};
@@ -25,7 +26,8 @@ impl WhatIfs<'_> {
         Some(self.run_to_its_end(twin))
     }
 
-    /// Returns the passage beside its repetition with a rule. Both tracks have the same number of steps before the rule's no.
+    /// Returns the passage beside its repetition with a rule. Both tracks have the same number of steps before the
+    /// rule's no.
     pub(super) fn pair_with_rule(&self, twin: &Run, rule: Rule) -> Pair {
         let (real, (other, end)) = (&self.passage.sentences, self.story(twin));
         let refused = self.refusal(twin, rule, &other);
@@ -36,8 +38,8 @@ impl WhatIfs<'_> {
         self.side_by_side(twin, [real, &other], end, Some((refused, [real_before, before(&other)])))
     }
 
-    /// Returns the sentences of the real run beside those of its twin, which ends at `end`. `parting` is the instant at which the player
-    /// stops, with the number of sentences that each side has before it.
+    /// Returns the sentences of the real run beside those of its twin, which ends at `end`. `parting` is the instant at
+    /// which the player stops, with the number of sentences that each side has before it.
     pub(super) fn side_by_side(
         &self,
         twin: &Run,
@@ -65,8 +67,8 @@ impl WhatIfs<'_> {
         }
     }
 
-    /// Returns the instant at which the rule prevents what the real run goes on with. A rule can decide earlier without consequence, for
-    /// example by letting a commit wait for one more answer.
+    /// Returns the instant at which the rule prevents what the real run goes on with. A rule can decide earlier without
+    /// consequence, for example by letting a commit wait for one more answer.
     fn refusal(&self, twin: &Run, rule: Rule, sentences: &[Sentence]) -> Instant {
         let is_no = |told: &&Sentence| match told.claim {
             Claim::Answered { detour, .. } => rule == Rule::DeduplicateInMachine && detour == Some(Detour::Repeated),
@@ -79,7 +81,8 @@ impl WhatIfs<'_> {
             .unwrap_or(self.passage.until)
     }
 
-    /// Returns the first instant at which the real run answers a call that still waits in the twin when the next move comes.
+    /// Returns the first instant at which the real run answers a call that still waits in the twin when the next move
+    /// comes.
     fn first_withheld_answer(&self, twin: &Run) -> Option<Instant> {
         let [real, other] = [self.run, twin].map(|run| self.recording.journal(run, None, self.passage.until));
         let answers = real.entries().iter().filter_map(|(at, record)| {
@@ -91,7 +94,8 @@ impl WhatIfs<'_> {
         Some(at)
     }
 
-    /// Returns the first instant at which a node wins in the real run that does not lead in the twin when the next move comes.
+    /// Returns the first instant at which a node wins in the real run that does not lead in the twin when the next move
+    /// comes.
     fn first_prevented_win(&self, twin: &Run) -> Option<Instant> {
         self.passage.sentences.iter().find_map(|told| {
             let Claim::Wins { leader, .. } = told.claim else {

@@ -1,7 +1,7 @@
 //! Repeats a run that is edited, or has lacked a rule, with Raft's own lines and all rules.
 //!
-//! Scenarios and branches repeat exactly, so both runs are equal until the change first decides something. Of real nodes, the simulator
-//! repeats only the faults and calls.
+//! Scenarios and branches repeat exactly, so both runs are equal until the change first decides something. Of real
+//! nodes, the simulator repeats only the faults and calls.
 
 use std::rc::Rc;
 
@@ -40,7 +40,7 @@ pub(crate) fn compare_with_raft(recording: &mut Recording, passage: &Passage) ->
 /// Adds the same moves with Raft to the runs, and returns the last of their runs.
 pub(crate) fn continue_with_raft(recording: &mut Recording, passage: &Passage) -> Result<RunId, String> {
     let twin = add_twin(recording, passage)?;
-    let runs = Vec::from_iter(twin.runs.iter().filter_map(|id| recording.runs.remove(id)));
+    let runs: Vec<_> = twin.runs.iter().filter_map(|id| recording.runs.remove(id)).collect();
     for mut run in runs {
         run.name = cut(&format!("{}, all rules", run.name));
         recording.add_computed_branch(run);
@@ -58,7 +58,7 @@ fn add_twin(recording: &mut Recording, passage: &Passage) -> Result<Twin, String
     let work = repeat(recording, &schedule, Rule::ALL).ok_or(GONE)?;
     let mut runs = run_to_completion(work(Rc::default()));
     let from = runs.first().ok_or(GONE)?.left();
-    let ids = Vec::from_iter((recording.next_run..).take(runs.len()).map(RunId));
+    let ids: Vec<_> = (recording.next_run..).take(runs.len()).map(RunId).collect();
     for (position, run) in runs.iter_mut().enumerate() {
         run.id = ids[position];
         if let Some(((parent, _), before)) = run.branched_from.as_mut().zip(position.checked_sub(1)) {
@@ -97,7 +97,7 @@ impl WhatIfs<'_> {
         other.retain(|told| (from..=end).contains(&told.at));
         let mut real = this.passage.sentences.clone();
         real.retain(|told| told.at >= from);
-        let parting = parting(&real, &other).filter(|_| twin.is_exact);
+        let parting = if twin.is_exact { parting(&real, &other) } else { None };
         let mut pair = this.side_by_side(run, [&real, &other], end, parting);
         if !twin.is_exact {
             pair.ends[1].label = Some("Simulated with the recorded faults and calls, so its timing differs".to_owned());

@@ -1,4 +1,5 @@
-//! *When was it decided?*, behind *What if…*: the choice of an outcome, and what its futures show. The timeline has the curve.
+//! *When was it decided?*, behind *What if…*: the choice of an outcome, and what its futures show. The timeline has the
+//! curve.
 
 use leptos::prelude::*;
 use model::Command;
@@ -44,10 +45,11 @@ fn label_of(outcome: &OfferedOutcome) -> String {
 
 fn form() -> AnyView {
     // Until a person chooses an outcome, the list follows the shown instant.
-    let (picked, seconds) = (RwSignal::new(String::new()), RwSignal::new(SECONDS[0]));
+    let picked = RwSignal::new(String::new());
+    let seconds = RwSignal::new(SECONDS[0]);
     let chosen = move || {
         with_decision(|Decision { offered, .. }| {
-            let own = offered.all.iter().find(|it| label_of(it) == *picked.read());
+            let own = offered.all.iter().find(|outcome| label_of(outcome) == *picked.read());
             own.or(offered.all.get(offered.latest)).cloned()
         })
     };
@@ -55,8 +57,9 @@ fn form() -> AnyView {
         let option = |outcome: &OfferedOutcome| {
             let label = label_of(outcome);
             item(label.clone(), move || {
-                let (value, own) = (label.clone(), label.clone());
-                let is_chosen: Flag = Box::new(move || chosen().is_some_and(|it| label_of(&it) == own));
+                let value = label.clone();
+                let own = label.clone();
+                let is_chosen: Flag = Box::new(move || chosen().is_some_and(|outcome| label_of(&outcome) == own));
                 view! {
                     <option value=value prop:selected=is_chosen>
                         {label}
@@ -64,7 +67,7 @@ fn form() -> AnyView {
                 }
             })
         };
-        with_decision(|it| it.offered.all.iter().map(option).collect())
+        with_decision(|decision| decision.offered.all.iter().map(option).collect())
     }));
     let spans = SECONDS.map(|seconds| {
         view! { <option value=format!("{seconds}s")>{format!("look back {seconds} s")}</option> }
@@ -80,11 +83,11 @@ fn form() -> AnyView {
             send(DecisionCommand::Find(outcome, seconds.get_untracked()));
         }
     });
-    let has_none = || with_decision(|it| it.offered.all.is_empty()) && !is_running();
+    let has_none = || with_decision(|decision| decision.offered.all.is_empty()) && !is_running();
     let none = move || -> Flag { Box::new(has_none) };
     let some: Flag = Box::new(move || !has_none());
     let button: Text = Box::new(move || if is_running() { "Cancel" } else { "Find out" }.to_owned());
-    let refusal: Text = Box::new(|| with_decision(|it| it.refusal.clone()));
+    let refusal: Text = Box::new(|| with_decision(|decision| decision.refusal.clone()));
     view! {
         <p class="decision-note" hidden=some>
             "This run has no outcome to ask about yet: no election, no lost push and no violated guarantee."
@@ -109,7 +112,8 @@ fn form() -> AnyView {
 
 /// Returns how many futures have run, and how fast.
 fn effort(decision: &Decision) -> String {
-    let (tried, took_ms) = (decision.report.tried, decision.took_ms.max(1));
+    let tried = decision.report.tried;
+    let took_ms = decision.took_ms.max(1);
     let seconds = format!("{}.{}", took_ms / 1_000, took_ms % 1_000 / 100);
     format!("{tried} futures tried in {seconds} s, {} a second", tried * 1_000 / took_ms)
 }
@@ -120,10 +124,11 @@ fn mean_length(report: &DecisionReport) -> String {
 }
 
 fn result() -> AnyView {
-    let text =
-        move |say: fn(&DecisionReport) -> String| -> Text { Box::new(move || with_decision(|it| say(&it.report))) };
+    let text = move |say: fn(&DecisionReport) -> String| -> Text {
+        Box::new(move || with_decision(|decision| say(&decision.report)))
+    };
     let flag = move |is: fn(&Decision) -> bool| -> Flag { Box::new(move || with_decision(is)) };
-    let asked: Text = Box::new(|| with_decision(|it| it.asked.as_ref().map(label_of)).unwrap_or_default());
+    let asked: Text = Box::new(|| with_decision(|decision| decision.asked.as_ref().map(label_of)).unwrap_or_default());
     let effort: Text = Box::new(|| with_decision(effort));
     let events = list(Box::new(move || {
         let event = |(title, detail): (String, String)| {
@@ -136,14 +141,14 @@ fn result() -> AnyView {
                 }
             })
         };
-        with_decision(|it| it.report.events.clone()).into_iter().map(event).collect()
+        with_decision(|decision| decision.report.events.clone()).into_iter().map(event).collect()
     }));
     let notes = list(Box::new(move || {
         let note = |note: String| item(note.clone(), move || view! { <p>{note}</p> });
-        with_decision(|it| it.report.notes.clone()).into_iter().map(note).collect()
+        with_decision(|decision| decision.report.notes.clone()).into_iter().map(note).collect()
     }));
     let show = act(move || {
-        if let Some(rise) = untrack(|| with_decision(|it| it.report.rise)) {
+        if let Some(rise) = untrack(|| with_decision(|decision| decision.report.rise)) {
             send(Request::LookAt(Some(rise.to)));
             folding::reveal_timeline();
         }
@@ -154,22 +159,24 @@ fn result() -> AnyView {
         browser::focus("[data-do=decide]");
     });
     view! {
-        <p class="decision-note" hidden=flag(|it| it.asked.is_some() || it.offered.all.is_empty())>
+        <p class="decision-note" hidden=flag(|decision| decision.asked.is_some() || decision.offered.all.is_empty())>
             "The page continues the run from many earlier instants with other random draws, and finds out how likely the outcome was."
         </p>
-        <div class="decision-result" hidden=flag(|it| it.asked.is_none())>
+        <div class="decision-result" hidden=flag(|decision| decision.asked.is_none())>
             <p class="future-note">{asked}</p>
             <progress
                 aria-label="Futures tried"
-                max=text(|it| it.planned.max(1).to_string())
-                value=text(|it| it.tried.to_string())
+                max=text(|report| report.planned.max(1).to_string())
+                value=text(|report| report.tried.to_string())
                 hidden=flag(|_| !is_running())
             ></progress>
-            <h4>{text(|it| it.headline.clone())}</h4>
+            <h4>{text(|report| report.headline.clone())}</h4>
             <ul>{events}</ul>
             {notes}
-            <p hidden=flag(|it| is_running() || it.report.is_finished)>"Cancelled before the curve was finished."</p>
-            <p class="future-note" data-effort="" hidden=flag(|it| it.report.tried == 0)>
+            <p hidden=flag(|decision| {
+                is_running() || decision.report.is_finished
+            })>"Cancelled before the curve was finished."</p>
+            <p class="future-note" data-effort="" hidden=flag(|decision| decision.report.tried == 0)>
                 <span>{effort}</span>
                 <span>{text(mean_length)}</span>
             </p>
@@ -177,7 +184,7 @@ fn result() -> AnyView {
                 <button
                     class="future-main"
                     data-do="show decision"
-                    hidden=flag(|it| it.report.rise.is_none())
+                    hidden=flag(|decision| decision.report.rise.is_none())
                     on:click=show
                 >
                     "Show this instant"

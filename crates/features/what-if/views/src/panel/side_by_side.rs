@@ -49,9 +49,11 @@ impl Subject {
         self.pair.tracks[0].len().max(self.pair.tracks[1].len())
     }
 
-    /// Returns the sentence of one side at a step, the node that it lights, and its instant. The shorter story waits at its end.
+    /// Returns the sentence of one side at a step, the node that it lights, and its instant. The shorter story waits at
+    /// its end.
     fn at(&self, side: usize, step: usize) -> (String, Option<NodeId>, &Still) {
-        let (track, end) = (&self.pair.tracks[side], &self.pair.ends[side]);
+        let track = &self.pair.tracks[side];
+        let end = &self.pair.ends[side];
         match track.get(step).or(track.last()).filter(|_| step < self.last_step()) {
             Some((Some(claim), still)) => (claim.to_string(), claim.actor(), still),
             Some((None, still)) => (self.change.sentence().unwrap_or_default(), None, still),
@@ -62,7 +64,8 @@ impl Subject {
         }
     }
 
-    /// Returns the sentences of the last step. After a dare, the reason follows the difference: a reader may have skipped it.
+    /// Returns the sentences of the last step. After a dare, the reason follows the difference: a reader may have
+    /// skipped it.
     fn ending(&self) -> Vec<String> {
         let reason = self.dared_rule().and(self.pair.stop).and_then(|_| self.change.sentence());
         let mut lines = self.pair.ending.differences();
@@ -135,7 +138,9 @@ pub(crate) async fn question(change: Change) -> String {
         _ => None,
     };
     let all = rules::parse(&file.unwrap_or_default());
-    change.question(&|rule| all.iter().find(|it| it.rule == rule).map_or(rule.name(), |it| &it.title).to_owned())
+    change.question(&|rule| {
+        all.iter().find(|described| described.rule == rule).map_or(rule.name(), |described| &described.title).to_owned()
+    })
 }
 
 /// Plays a what-if.
@@ -194,8 +199,9 @@ impl Sides {
                 slide.set(next);
             }
         });
-        let moves =
-            move || self.look(|it| self.step.get() < it.pair.tracks[side].len()) && !browser::prefers_reduced_motion();
+        let moves = move || {
+            self.look(|subject| self.step.get() < subject.pair.tracks[side].len()) && !browser::prefers_reduced_motion()
+        };
         Some(stage::stage(slide, on_frame, move || if moves() { comparison().motion() } else { 1.0 }))
     }
 
@@ -220,25 +226,25 @@ impl Sides {
 
     fn side(self, side: usize) -> AnyView {
         let title = text(move |_| {
-            self.look(|it| match (side, it.restores_rule()) {
+            self.look(|subject| match (side, subject.restores_rule()) {
                 (0, false) => "What happened".to_owned(),
-                (0, true) => match it.dared_rule() {
+                (0, true) => match subject.dared_rule() {
                     Some(rule) => trace::rules::heading_without(rule),
                     None => "With the change".to_owned(),
                 },
-                _ => it.question.clone(),
+                _ => subject.question.clone(),
             })
         });
         // The titles of a dare say which rule is off.
         let label = |it: &Subject, side: usize| it.pair.ends[side].label.clone().filter(|_| it.dared_rule().is_none());
-        let label = text(move |_| self.look(|it| label(it, side).unwrap_or_default()));
+        let label = text(move |_| self.look(|subject| label(subject, side).unwrap_or_default()));
         let said = Memo::new(move |_| {
-            self.look(|it| {
-                let (text, lit, _) = it.at(side, self.step.get());
+            self.look(|subject| {
+                let (text, lit, _) = subject.at(side, self.step.get());
                 (text, lit)
             })
         });
-        let says_no = flag(move |_| side == 1 && self.look(|it| it.pair.stop) == Some(self.step.get()));
+        let says_no = flag(move |_| side == 1 && self.look(|subject| subject.pair.stop) == Some(self.step.get()));
         view! {
             <section data-says-no=says_no>
                 <h3>
@@ -347,7 +353,7 @@ pub(crate) fn SideBySide() -> impl IntoView {
         }
     });
     let can_tie = move |model: &Model| {
-        sides.look(|it| matches!(it.change, Change::Tie(..))) && !model.shows_past() && model.can_split_vote()
+        sides.look(|subject| matches!(subject.change, Change::Tie(..))) && !model.shows_past() && model.can_split_vote()
     };
     let tie = act(|| {
         close();

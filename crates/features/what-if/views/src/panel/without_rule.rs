@@ -17,8 +17,8 @@ use what_if::messages::LinkToWhatIf;
 
 use super::side_by_side;
 
-/// Returns the button that takes a rule away: in its dare if it has one, and else in a what-if of the shown episode. It names
-/// the rule, because a card can show several.
+/// Returns the button that takes a rule away: in its dare if it has one, and else in a what-if of the shown episode. It
+/// names the rule, because a card can show several.
 pub fn button(rule: Rule) -> AnyView {
     if dare_without(rule).is_some() {
         view! {

@@ -68,7 +68,8 @@ impl Draft {
         self
     }
 
-    /// Names the topic that explains the values of the conditions since the last call. It gets the node that applies the rule.
+    /// Names the topic that explains the values of the conditions since the last call. It gets the node that applies
+    /// the rule.
     pub(super) fn explained_by(mut self, topic: impl FnOnce(NodeId) -> Topic) -> Draft {
         let question = topic(self.id).to_string();
         for check in &mut self.rule.checks {
@@ -79,7 +80,8 @@ impl Draft {
         self
     }
 
-    /// Like [`Draft::explained_by`], for the node's own entry. For an empty log, it explains why the first entry is missing.
+    /// Like [`Draft::explained_by`], for the node's own entry. For an empty log, it explains why the first entry is
+    /// missing.
     pub(super) fn explained_by_entry(self, index: LogIndex) -> Draft {
         self.explained_by(|id| Topic::Entry(id, index.max(LogIndex(1))))
     }
@@ -95,8 +97,9 @@ impl Draft {
         .explained_by(Topic::Term)
     }
 
-    /// Adds the count of these nodes against a true majority of a core's voters, even if the core is content with fewer. A joint
-    /// configuration has two counts. In an edited run, the count is held against what the node needs by `line`.
+    /// Adds the count of these nodes against a true majority of a core's voters, even if the core is content with
+    /// fewer. A joint configuration has two counts. In an edited run, the count is held against what the node needs by
+    /// `line`.
     pub(super) fn check_majority(self, core: &Core, line: Line, nodes: &[NodeId], words: [&str; 2]) -> Draft {
         if !core.edits().is_empty() {
             let counted = Threshold::on(line, core).count(core.view().configuration, &|id| nodes.contains(&id));
@@ -166,7 +169,8 @@ pub(super) fn add_edited(rule: &mut RuleUse, core: &Core, line: Line, arguments:
     if let Some(edit) = core.edits().of(line)
         && rule.edited_lines.iter().all(|shown| shown.edit != *edit)
     {
-        let (edit, arguments) = (edit.clone(), arguments.to_vec());
+        let edit = edit.clone();
+        let arguments = arguments.to_vec();
         rule.edited_lines.push(EditedLine { edit, arguments });
     }
 }

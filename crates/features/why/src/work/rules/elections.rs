@@ -12,7 +12,8 @@ use crate::work::transition::Transition;
 const PRE_VOTE: &str = "Before a node starts a term, it asks whether it could win. So a node that was cut off cannot depose a working leader.";
 
 pub(super) fn timeout(step: &Transition, timeout: Duration) -> RuleUse {
-    let (id, timeout) = (step.id(), format!("{} ms", trace::timer_ms(timeout)));
+    let id = step.id();
+    let timeout = format!("{} ms", trace::timer_ms(timeout));
     let rule = "A node that hears no leader for a whole timeout takes it for dead. Each node draws its timeout at random, so one is usually first.";
     let draft = Draft::new(&step.before, format!("{id}’s timer runs out."), rule, Source::Elections);
     let draft = if step.is_by_hand {
@@ -31,7 +32,8 @@ pub(super) fn timeout(step: &Transition, timeout: Duration) -> RuleUse {
 }
 
 pub(super) fn pre_candidate(step: &Transition) -> RuleUse {
-    let (id, view) = (step.id(), step.before.view());
+    let id = step.id();
+    let view = step.before.view();
     let last_term = term_at(&step.before, view.last_index()).unwrap_or_default();
     Draft::new(&step.before, format!("{id} asks for pre-votes, and keeps its term."), PRE_VOTE, Source::PreVote)
         .code(
@@ -47,7 +49,8 @@ pub(super) fn pre_candidate(step: &Transition) -> RuleUse {
 }
 
 pub(super) fn pre_vote_count(step: &Transition, votes: u8, needed: u8) -> RuleUse {
-    let (id, stands) = (step.id(), step.after.view().term > step.before.view().term);
+    let id = step.id();
+    let stands = step.after.view().term > step.before.view().term;
     let outcome = if stands { format!("{id} wins the pre-vote.") } else { format!("{id} waits for more pre-votes.") };
     let mut draft = Draft::new(&step.before, outcome, PRE_VOTE, Source::PreVote)
         .refusal(!stands)
@@ -82,7 +85,9 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
         Message::PreVote(it) => ((it.last_log_term, it.last_log_index), true),
         _ => return None,
     };
-    let (id, term, view) = (step.id(), message.term(), step.before.view());
+    let id = step.id();
+    let term = message.term();
+    let view = step.before.view();
     let outcome = match refusal {
         Some(_) => format!("{id} says no to {candidate}."),
         None if is_pre_vote => format!("{id} would vote for {candidate}."),
@@ -120,7 +125,7 @@ pub(super) fn vote(step: &Transition, refusal: Option<VoteRefusal>) -> Option<Ru
     }
     // A newer term frees the vote.
     let forgets = step.before.edits().decide(Line::ForgetsVote, &[term.0, view.term.0]) != 0;
-    let given = view.voted_for.filter(|_| !forgets);
+    let given = if forgets { None } else { view.voted_for };
     draft = if is_pre_vote && !step.before.config().rules.no_vote_while_led {
         draft
     } else if is_pre_vote {
@@ -188,12 +193,13 @@ fn compare_logs(draft: Draft, step: &Transition, candidate: NodeId, theirs: (Ter
         return draft.code("vote-log", &at_caller);
     }
     let names = Line::IsUpToDate.arguments().iter().map(|(name, _)| *name);
-    let values = Vec::from_iter(names.zip(at_caller.map(|(_, value)| value)));
+    let values: Vec<_> = names.zip(at_caller.map(|(_, value)| value)).collect();
     draft.line(&step.before, Line::IsUpToDate, &values)
 }
 
 pub(super) fn count(step: &Transition) -> RuleUse {
-    let (id, view) = (step.id(), step.after.view());
+    let id = step.id();
+    let view = step.after.view();
     let wins = view.role == Role::Leader;
     let outcome = if wins { format!("{id} becomes leader.") } else { format!("{id} waits for more votes.") };
     let rule = "A candidate needs the votes of more than half of all voters. Any two majorities share a node, so a term has at most one leader.";
@@ -213,7 +219,8 @@ pub(super) fn count(step: &Transition) -> RuleUse {
 }
 
 pub(super) fn newer_term(step: &Transition, term: Term) -> RuleUse {
-    let (id, ours) = (step.id(), step.before.view().term);
+    let id = step.id();
+    let ours = step.before.view().term;
     let theirs = step.message.as_ref().map_or(term, |(_, message)| message.term());
     let rule = "A higher term in a message shows that a node is out of date. It enters that term as a follower, also if it was the leader.";
     let outcome = if theirs > ours || step.before.edits().is_empty() {
@@ -237,8 +244,10 @@ pub(super) fn newer_term(step: &Transition, term: Term) -> RuleUse {
 }
 
 pub(super) fn follow(step: &Transition, leader: NodeId) -> RuleUse {
-    let (id, view, term) = (step.id(), step.before.view(), step.after.view().term);
-    let known = view.leader.filter(|_| view.term == term);
+    let id = step.id();
+    let view = step.before.view();
+    let term = step.after.view().term;
+    let known = if view.term == term { view.leader } else { None };
     let rule = "Only the winner of a term sends entries and heartbeats. A node that gets one follows the sender, and a candidate gives up.";
     Draft::new(&step.before, format!("{id} follows {leader}."), rule, Source::RequestVote)
         .sent_by(leader)

@@ -15,7 +15,8 @@ pub(super) const REJOIN: &str = "A node without its disk has forgotten what it h
 /// Returns what a node that has just started knows.
 pub(in crate::work) fn start(core: &Core) -> RuleUse {
     let view = core.view();
-    let (id, base) = (view.id, view.snapshot_index());
+    let id = view.id;
+    let base = view.snapshot_index();
     let rule = "A crash erases the queues and the commit index. When a leader says again what is committed, the node rebuilds its queues from its log.";
     let stored = if core.config().rules.persist_vote {
         "Term and vote are on the disk."
@@ -52,7 +53,8 @@ pub(in crate::work) fn majority(core: &Core, voters: usize) -> RuleUse {
 
 /// Returns how an edit decides with these arguments.
 pub(in crate::work) fn decision(core: &Core, edit: &Edit, arguments: &[u64]) -> RuleUse {
-    let (id, line) = (core.view().id, edit.line());
+    let id = core.view().id;
+    let line = edit.line();
     Draft::new(core, format!("{id} follows the edited line."), line.reason(), line.source())
         .edited(core, line, arguments)
         .done()
@@ -80,7 +82,8 @@ fn completeness(core: &Core, outcome: String) -> RuleUse {
 
 /// Returns why a leader that was replaced goes on.
 pub(in crate::work) fn unaware(core: &Core) -> RuleUse {
-    let (id, term) = (core.view().id, core.view().term);
+    let id = core.view().id;
+    let term = core.view().term;
     let rule = "A node knows only what messages tell it. An old leader goes on until it hears of a higher term, but it cannot commit without a majority.";
     Draft::new(core, format!("{id} still leads {term}."), rule, Source::Terms)
         .fact("No higher term has reached it.", format!("currentTerm {}", term.0))
@@ -91,7 +94,8 @@ pub(in crate::work) fn unaware(core: &Core) -> RuleUse {
 
 /// Returns why a node ignores a leader whose log contradicts its own at `index`.
 pub(in crate::work) fn protection(core: &Core, leader: NodeId, index: LogIndex) -> RuleUse {
-    let (id, committed) = (core.view().id, core.view().commit_index);
+    let id = core.view().id;
+    let committed = core.view().commit_index;
     let rule = "A committed entry is final. With all rules, no leader contradicts one. A node that knows of the commit ignores a leader that does.";
     Draft::new(core, format!("{id} ignores {leader}."), rule, Source::FtQueue)
         .sent_by(leader)
@@ -153,7 +157,8 @@ pub(super) fn read(step: &Transition, round: ReadRound) -> RuleUse {
 }
 
 pub(super) fn snapshot(step: &Transition, index: LogIndex, term: Term) -> RuleUse {
-    let (id, last) = (step.id(), step.before.view().last_index());
+    let id = step.id();
+    let last = step.before.view().last_index();
     let rule = "The leader has deleted old entries, and kept only their result. A follower that needs one of them gets this snapshot instead.";
     let has_last_entry = term_at(&step.before, index) == Some(term);
     let edit = step.before.edits().of(Line::KeepsLog);
@@ -177,7 +182,8 @@ pub(super) fn snapshot(step: &Transition, index: LogIndex, term: Term) -> RuleUs
 }
 
 pub(super) fn no_contact(step: &Transition, silence: Duration) -> RuleUse {
-    let (id, silence) = (step.id(), format!("{} ms", trace::timer_ms(silence)));
+    let id = step.id();
+    let silence = format!("{} ms", trace::timer_ms(silence));
     let rule = "A leader that no majority answers for a whole timeout gives up, so that clients look for another.";
     Draft::new(&step.before, format!("{id} stops leading."), rule, Source::CheckQuorum)
         .fact("No majority has answered it.", silence.clone())
@@ -235,7 +241,8 @@ fn refused(draft: Draft, code: &str, refusal: Refusal) -> RuleUse {
 
 pub(in crate::work) fn members(core: &Core) -> RuleUse {
     let view = core.view();
-    let (id, index) = (view.id, view.configuration_index);
+    let id = view.id;
+    let index = view.configuration_index;
     let rule = "The members are an entry of the log. New ones first catch up. Then old and new voters decide together, and at last only the new ones.";
     Draft::new(core, format!("{id} uses the members of entry {index}."), rule, Source::Members)
         .fact(&view.configuration.to_string(), String::new())

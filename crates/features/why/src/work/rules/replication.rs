@@ -9,7 +9,8 @@ use crate::messages::RuleUse;
 use crate::work::transition::{Core, Transition};
 
 pub(in crate::work) fn own_entry(step: &Transition, index: LogIndex) -> RuleUse {
-    let (id, term) = (step.id(), step.after.view().term);
+    let id = step.id();
+    let term = step.after.view().term;
     let rule = "Only the leader decides the order. It adds each entry to the end of its own log, and sends copies. Stored is not yet committed.";
     Draft::new(&step.before, format!("{id} stores entry {index}."), rule, Source::AppendEntries)
         .fact("It is the leader of its term.", format!("currentTerm {}", term.0))
@@ -24,10 +25,12 @@ pub(in crate::work) fn append(step: &Transition) -> Option<RuleUse> {
     let (leader, Message::AppendEntries(append)) = step.message.as_ref()? else {
         return None;
     };
-    let (id, view, previous) = (step.id(), step.before.view(), append.prev_log_index);
+    let id = step.id();
+    let view = step.before.view();
+    let previous = append.prev_log_index;
     // A node that may have lost its disk asks for admission before it reads an append.
-    let (mut outcome, mut is_refusal) =
-        ((!view.is_rejoining).then(|| format!("{id} restarts its timer, and stores nothing new.")), false);
+    let mut outcome = (!view.is_rejoining).then(|| format!("{id} restarts its timer, and stores nothing new."));
+    let mut is_refusal = false;
     for event in &step.events {
         match event {
             Event::Ignored { .. } => return None,
@@ -105,10 +108,13 @@ pub(in crate::work) fn append(step: &Transition) -> Option<RuleUse> {
 }
 
 pub(super) fn truncation(step: &Transition, index: LogIndex, theirs: Term) -> Option<RuleUse> {
-    let (id, view, leader) = (step.id(), step.before.view(), step.message.as_ref()?.0);
+    let id = step.id();
+    let view = step.before.view();
+    let leader = step.message.as_ref()?.0;
     let ours = term_at(&step.before, index)?;
     let rule = "Where a follower’s log contradicts the leader’s, the leader’s wins. A dropped entry is never a committed one, because the leader has all that earlier terms committed.";
-    let (edit, conflicts) = (step.before.edits().of(Line::DropsTail), [(ours != theirs).into()]);
+    let edit = step.before.edits().of(Line::DropsTail);
+    let conflicts = [(ours != theirs).into()];
     let drops_tail = step.before.config().rules.drop_tail_on_conflict;
     let outcome = if edit.map_or(drops_tail, |edit| edit.decide(&conflicts) != 0) {
         format!("{id} drops its log from entry {index} on.")
@@ -133,7 +139,7 @@ pub(super) fn truncation(step: &Transition, index: LogIndex, theirs: Term) -> Op
 
 pub(super) fn confirmation(step: &Transition, follower: NodeId, index: LogIndex) -> Option<RuleUse> {
     let id = step.id();
-    let known = step.before.view().progress.iter().find(|it| it.id == follower)?.match_index;
+    let known = step.before.view().progress.iter().find(|peer| peer.id == follower)?.match_index;
     let rule = "A leader cannot see other disks. It counts a copy only when the follower has confirmed it.";
     let (outcome, index) = match &step.message {
         // An edit can count another index than the confirmed one.
@@ -174,7 +180,8 @@ pub(super) fn retry(step: &Transition, follower: NodeId, refused: LogIndex, next
 }
 
 pub(super) fn commit(step: &Transition, from: LogIndex, index: LogIndex, copies: &[NodeId]) -> Option<RuleUse> {
-    let (id, term) = (step.id(), term_at(&step.after, index)?);
+    let id = step.id();
+    let term = term_at(&step.after, index)?;
     let draft =
         commit_checks(&step.before, format!("{id} commits its log up to entry {index}."), (index, term), copies)
             .code("commit-count", &[("to", &index), ("self.commit_index", &from)])
@@ -185,9 +192,10 @@ pub(super) fn commit(step: &Transition, from: LogIndex, index: LogIndex, copies:
 /// Returns why a leader has not committed one of its entries.
 pub(in crate::work) fn held_commit(core: &Core, index: LogIndex) -> Option<RuleUse> {
     let view = Some(core.view()).filter(|view| view.role == Role::Leader && view.commit_index < index)?;
-    let (id, term) = (view.id, view.entry(index)?.term);
+    let id = view.id;
+    let term = view.entry(index)?.term;
     let own = if core.config().rules.wait_for_fsync { view.durable_index } else { view.last_index() };
-    let ends = || view.progress.iter().map(|it| (it.id, it.match_index)).chain([(id, own)]);
+    let ends = || view.progress.iter().map(|peer| (peer.id, peer.match_index)).chain([(id, own)]);
     let holders =
         |index: LogIndex| -> Vec<NodeId> { ends().filter(|(_, end)| *end >= index).map(|(id, _)| id).collect() };
     let is_on_majority = |index: &LogIndex| {
@@ -252,7 +260,8 @@ fn commit_checks(core: &Core, outcome: String, (index, term): (LogIndex, Term), 
 
 /// Adds the lines that decide about an entry of this term, while the log is committed up to `committed`.
 fn own_term_code(draft: Draft, core: &Core, term: Term, committed: LogIndex) -> Draft {
-    let (ours, oldest) = (core.view().term.0, term_at(core, committed.next()).unwrap_or_default());
+    let ours = core.view().term.0;
+    let oldest = term_at(core, committed.next()).unwrap_or_default();
     draft
         .code("commit-term", &[("term", &term.0), ("self.hard_state.term", &ours)])
         .line(core, Line::MayCommit, &[("entry_term", &term.0), ("our_term", &ours)])
@@ -263,7 +272,8 @@ pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleU
     let (leader, Message::AppendEntries(append)) = step.message.as_ref()? else {
         return None;
     };
-    let (id, known) = (step.id(), step.before.view().commit_index);
+    let id = step.id();
+    let known = step.before.view().commit_index;
     let matched = append.prev_log_index.0 + append.entries.len() as u64;
     let rule = "A follower counts no copies. It takes over the leader’s commit index, as far as their logs are known to be equal.";
     let draft =
@@ -294,7 +304,8 @@ pub(super) fn learned_commit(step: &Transition, index: LogIndex) -> Option<RuleU
 }
 
 pub(super) fn apply(step: &Transition, first: LogIndex, last: LogIndex) -> RuleUse {
-    let (id, committed) = (step.id(), step.after.view().commit_index);
+    let id = step.id();
+    let committed = step.after.view().commit_index;
     let rule = "Each node applies committed entries to its queues, in the order of the log. Equal logs therefore give equal queues.";
     Draft::new(&step.before, format!("{id} applies its log up to entry {last}."), rule, Source::AppendEntries)
         .check(

@@ -5,8 +5,8 @@ use std::fmt::Display;
 use causes::Topic;
 use raft_core::{LogIndex, NodeId};
 
-/// Returns what explains an expression of the excerpt `name`, whose values are `all`. Node `id` runs it for a message of `sender`.
-/// A setting has no topic.
+/// Returns what explains an expression of the excerpt `name`, whose values are `all`. Node `id` runs it for a message
+/// of `sender`. A setting has no topic.
 pub(super) fn topic_of(
     name: &str,
     expression: &str,
@@ -64,7 +64,8 @@ pub(super) fn topic_of(
     }
 }
 
-/// Reports whether an expression reads the state that the node had before the step. Any other is a value of the message, or a result.
+/// Reports whether an expression reads the state that the node had before the step. Any other is a value of the
+/// message, or a result.
 pub(super) fn is_found(expression: &str) -> bool {
     ["self.", "our", "progress.", "known"].iter().any(|start| expression.starts_with(start))
 }

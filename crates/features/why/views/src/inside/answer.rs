@@ -68,8 +68,8 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
     };
     let message = move || message_of(answer.get().sentence.as_ref()?, model().shown_lanes());
     let switch = move || {
-        let switch = answer.get().rules.iter().find_map(|it| it.switch);
-        switch.filter(|_| !model().shows_lesson())
+        let switch = answer.get().rules.iter().find_map(|rule| rule.switch);
+        if model().shows_lesson() { None } else { switch }
     };
     let content = view! {
         <p class="answer-refusal" role="status">
@@ -81,7 +81,9 @@ pub(crate) fn AnswerPanel() -> impl IntoView {
             message()
                 .map(|flight| view! { <p class="answer-message">"The message: "{cards::message_button(flight)}</p> })
         }}
-        <h4 hidden=flag(move |_| answer.with(|it| it.rules.is_empty() || it.explanation.is_none()))>"The causes"</h4>
+        <h4 hidden=flag(move |_| {
+            answer.with(|answer| answer.rules.is_empty() || answer.explanation.is_none())
+        })>"The causes"</h4>
         {move || answer.get().explanation.clone().map(body)}
         {move || {
             switch()
@@ -122,7 +124,7 @@ fn start_at_top(answer: Memo<Arc<WhyAnswer>>) {
     Effect::new(move || {
         let answer = answer.get();
         let is_open = model().is_covered();
-        if let Some(body) = browser::find(".answer:not([hidden]) .card-body").filter(|_| is_open) {
+        if is_open && let Some(body) = browser::find(".answer:not([hidden]) .card-body") {
             body.set_scroll_top(0);
             let mut checks = answer.rules.iter().take(1).flat_map(|rule| &rule.checks);
             let lit = checks.find(|check| !check.cells.is_empty());
@@ -152,7 +154,7 @@ fn close() {
 }
 
 fn key_down(event: KeyboardEvent) {
-    let causes = |why: &Why| why.answer.explanation.as_ref().map_or(0, |it| it.causes.len());
+    let causes = |why: &Why| why.answer.explanation.as_ref().map_or(0, |explanation| explanation.causes.len());
     let (count, visited, follows) = untrack(|| with_why(|why| (causes(why), why.visited, why.follows())));
     let visit = |position: usize| {
         send(WhyCommand::Visit(position));
@@ -202,9 +204,10 @@ fn body(answer: Explanation) -> impl IntoView {
 fn cause((position, cause): (usize, Cause)) -> impl IntoView {
     let colour = cause.term.map_or("var(--dim)".to_owned(), canvas::term_variable);
     let is_visited = text(move |_| (with_why(|why| why.visited) == Some(position)).to_string());
+    let visit = act(move || send(WhyCommand::Visit(position)));
     view! {
         <li style:--c=colour>
-            <button title="Show this instant" aria-current=is_visited on:click=act(move || send(WhyCommand::Visit(position)))>
+            <button title="Show this instant" aria-current=is_visited on:click=visit>
                 <small>{clock(cause.at)}</small>
                 <span>{cause.text}</span>
                 {cause.message.map(message)}
@@ -215,7 +218,8 @@ fn cause((position, cause): (usize, Cause)) -> impl IntoView {
 
 /// Draws a message from its sender to its receiver.
 fn message(message: CauseMessage) -> impl IntoView {
-    let (from, to) = (message.flight.message.from, message.to);
+    let from = message.flight.message.from;
+    let to = message.to;
     view! {
         <span class="cause-message">
             <i role="img" aria-label=from.to_string()>

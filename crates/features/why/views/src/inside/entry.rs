@@ -33,7 +33,11 @@ pub(super) fn body(id: NodeId, index: LogIndex) -> AnyView {
         {move || current(lines).map(|(about, ..)| parts::paragraphs(about))}
         {commit(Some((id, index)))}
         <div class="entry-facts">{move || current(lines).map(|(_, claims, _)| parts::paragraphs(claims))}</div>
-        {move || current(lines).and_then(|(.., general)| general).map(|it| parts::in_general(&it, String::new()))}
+        {move || {
+            current(lines)
+                .and_then(|(.., general)| general)
+                .map(|statement| parts::in_general(&statement, String::new()))
+        }}
     }
     .into_any()
 }
@@ -131,7 +135,8 @@ fn neighbour(model: &Model, by: i64) -> Option<LogCell> {
     let Selection::Entry(id, index) = signals().selected.get() else {
         return None;
     };
-    let (cluster, index) = (model.shown(), LogIndex(index.0.checked_add_signed(by)?));
+    let cluster = model.shown();
+    let index = LogIndex(index.0.checked_add_signed(by)?);
     let node = cluster.node(id)?;
     (node.snapshot_index.max(LogIndex(1))..=node.last_index()).contains(&index).then_some((id, index))
 }

@@ -48,11 +48,13 @@ fn direction(from: NodeId, to: NodeId) -> AnyView {
     });
     let known = move || current(values).unwrap_or_default();
     let tune = move |(delay_ms, loss_percent): (f64, f64)| {
-        let (delay_ms, loss_percent) = (delay_ms as u64, loss_percent as u64);
+        let delay_ms = delay_ms as u64;
+        let loss_percent = loss_percent as u64;
         send(Command::TuneLink { from, to, delay_ms, loss_percent });
     };
     let toggle = act(move || {
-        let (there, back) = (is_cut(&model()), model().shown().is_cut(to, from));
+        let there = is_cut(&model());
+        let back = model().shown().is_cut(to, from);
         change(from, to, !there, back);
     });
     let state = move |model: &Model| match (is_cut(model), known().1 > 0.0) {

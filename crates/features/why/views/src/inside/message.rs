@@ -43,10 +43,12 @@ pub(super) fn body(sent: SentMessage) -> AnyView {
     .into_any()
 }
 
-/// Returns the card of a message, or why it has none. It is fetched again when the nodes change, with one request at a time.
+/// Returns the card of a message, or why it has none. It is fetched again when the nodes change, with one request at a
+/// time.
 fn follow(sent: SentMessage) -> (RwSignal<Option<MessageCard>>, RwSignal<String>) {
-    let (card, refusal, is_asking) =
-        (RwSignal::new(None::<MessageCard>), RwSignal::new(String::new()), RwSignal::new(false));
+    let card = RwSignal::new(None::<MessageCard>);
+    let refusal = RwSignal::new(String::new());
+    let is_asking = RwSignal::new(false);
     let state = Memo::new(move |_| {
         let model = model();
         signals().version.track();
@@ -58,7 +60,8 @@ fn follow(sent: SentMessage) -> (RwSignal<Option<MessageCard>>, RwSignal<String>
         (model.shown_run(), at, receiver, grabbed(model.panel()).copied())
     });
     Effect::new(move |asked: Option<Option<_>>| {
-        let (asked, state) = (asked.flatten(), Some(state.get()));
+        let asked = asked.flatten();
+        let state = Some(state.get());
         if is_asking.get() || asked == state {
             return asked;
         }

@@ -43,7 +43,7 @@ pub(super) fn body(id: NodeId) -> AnyView {
     let (details, ballots) = (
         follow(id, |_, node, status| {
             let with_question = |(name, value)| (name, value, question_of_detail(name, node.id, status));
-            Vec::from_iter(details(node, status).into_iter().map(with_question))
+            details(node, status).into_iter().map(with_question).collect::<Vec<_>>()
         }),
         follow(id, |model, node, _| (votes(model.shown(), node.id), tally(node))),
     );
@@ -94,21 +94,22 @@ fn followers(leader: NodeId) -> AnyView {
     let row = move |&Progress { id, .. }: &Progress| {
         item(id.0.to_string(), move || {
             let says = move |say: fn(&Progress) -> String| -> Text {
-                Box::new(move || current(all).iter().find(|it| it.id == id).map(say).unwrap_or_default())
+                Box::new(move || current(all).iter().find(|progress| progress.id == id).map(say).unwrap_or_default())
             };
-            let of_match =
-                says(|it| questions::of_node(&format!("entry {}", it.match_index.max(LogIndex(1))), Some(it.id)));
+            let of_match = says(|progress| {
+                questions::of_node(&format!("entry {}", progress.match_index.max(LogIndex(1))), Some(progress.id))
+            });
             view! {
                 <tr>
                     <th>{id.to_string()}</th>
                     <td>
                         {parts::value(
-                            says(|it| it.next_index.to_string()),
+                            says(|progress| progress.next_index.to_string()),
                             Box::new(move || questions::of_next_index(Some(leader), id)),
                         )}
                     </td>
-                    <td>{parts::value(says(|it| it.match_index.to_string()), of_match)}</td>
-                    <td>{says(|it| it.inflight_bytes.to_string())}</td>
+                    <td>{parts::value(says(|progress| progress.match_index.to_string()), of_match)}</td>
+                    <td>{says(|progress| progress.inflight_bytes.to_string())}</td>
                 </tr>
             }
         })
@@ -183,17 +184,18 @@ fn losers(winner: NodeId) -> AnyView {
     let all = follow(winner, |model, node, _| {
         signals().panel.track();
         let panel = model.panel();
-        let election = panel.election.as_ref().filter(|it| (it.winner, it.term) == (node.id, node.term()));
-        election.map(|it| it.losers.clone()).unwrap_or_default()
+        let election =
+            panel.election.as_ref().filter(|election| (election.winner, election.term) == (node.id, node.term()));
+        election.map(|election| election.losers.clone()).unwrap_or_default()
     });
     let loser = |sentences: Vec<String>| {
         view! {
             <p>
                 {sentences
                     .into_iter()
-                    .map(|it| {
+                    .map(|sentence| {
                         view! {
-                            <span>{it}</span>
+                            <span>{sentence}</span>
                             " "
                         }
                     })
@@ -230,7 +232,7 @@ pub(super) fn actions(id: NodeId) -> AnyView {
             class="more-actions"
             data-do="more-actions"
             aria-expanded=text(move |_| current(is_unfolded).to_string())
-            on:click=act(move || is_unfolded.update(|it| *it = !*it))
+            on:click=act(move || is_unfolded.update(|is_unfolded| *is_unfolded = !*is_unfolded))
         >
             "More"
         </button>

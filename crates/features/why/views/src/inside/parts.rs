@@ -124,16 +124,16 @@ pub(super) fn fields(all: Memo<Vec<Field>>) -> AnyView {
                 Box::new(move || current(all).get(position).map(say).cloned().unwrap_or_default())
             };
             let cells =
-                Signal::derive(move || current(all).get(position).map(|it| it.cells.clone()).unwrap_or_default());
+                Signal::derive(move || current(all).get(position).map(|field| field.cells.clone()).unwrap_or_default());
             let source: Text = Box::new(move || {
-                let source = current(all).get(position).and_then(|it| it.own_source);
+                let source = current(all).get(position).and_then(|field| field.own_source);
                 source.map(|source| source.to_string()).unwrap_or_default()
             });
             let content = view! {
                 <code>{name}</code>
-                {value(says(|it| &it.value), says(|it| &it.question))}
+                {value(says(|field| &field.value), says(|field| &field.question))}
                 <span>
-                    <span>{says(|it| &it.meaning)}</span>
+                    <span>{says(|field| &field.meaning)}</span>
                     " "
                     <i>{source}</i>
                 </span>

@@ -18,7 +18,10 @@ pub(super) fn in_full(rule: RuleUse) -> AnyView {
 
 /// Returns the outcome and its conditions. The rule and its code unfold.
 pub(super) fn in_short(rule: RuleUse) -> AnyView {
-    let (outcome, checks, words, edited) = (rule.outcome.clone(), checks(&rule), words(&rule), edited(&rule));
+    let outcome = rule.outcome.clone();
+    let checks = checks(&rule);
+    let words = words(&rule);
+    let edited = edited(&rule);
     view! {
         <div class="rule-use">
             <p class="outcome">{outcome}</p>
@@ -63,7 +66,8 @@ fn checks(rule: &RuleUse) -> AnyView {
 /// Returns the edited lines that take part, each with its values and its result.
 fn edited(rule: &RuleUse) -> AnyView {
     let one = |line: &EditedLine| {
-        let ([edit, arguments, body], row) = (line.code(), line.edit.line());
+        let [edit, arguments, body] = line.code();
+        let row = line.edit.line();
         view! {
             <div class="card-code" data-edited=row.name()>
                 <pre lang="en" data-own-text="">
@@ -88,7 +92,7 @@ fn code(all: Vec<Code>) -> AnyView {
     (move || match &*file.read() {
         Some(Ok(file)) => all
             .iter()
-            .flat_map(|code| Excerpt::find_all(file, &code.name).into_iter().map(|it| excerpt(it, code)))
+            .flat_map(|code| Excerpt::find_all(file, &code.name).into_iter().map(|found| excerpt(found, code)))
             .collect_view()
             .into_any(),
         Some(Err(why)) => parts::paragraphs(vec![why.to_string()]),

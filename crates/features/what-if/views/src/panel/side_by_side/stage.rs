@@ -12,7 +12,8 @@ use views::stage::{Counts, Headline, LogTable, Walls, You};
 
 /// Returns the stage. `motion` says how far the messages have moved to their places, from 0 to 1.
 pub(super) fn stage(slide: RwSignal<Slide>, on_frame: OnFrame, motion: impl Fn() -> f64 + 'static) -> AnyView {
-    let (source, canvas) = (Source::Side(slide, on_frame), NodeRef::<Canvas>::new());
+    let source = Source::Side(slide, on_frame);
+    let canvas = NodeRef::<Canvas>::new();
     source.on_frame(Box::new(move || {
         if let Some(canvas) = canvas.get() {
             slide.with(|slide| painter::paint(&canvas, &picture(slide, motion())));
@@ -43,13 +44,16 @@ pub(super) fn stage(slide: RwSignal<Slide>, on_frame: OnFrame, motion: impl Fn()
 }
 
 fn picture(slide: &Slide, motion: f64) -> Picture<'_> {
-    let (cluster, now) = (&slide.cluster, slide.still.shown.at);
+    let cluster = &slide.cluster;
+    let now = slide.still.shown.at;
     // A message that has just left would cover its sender, so the newest one goes halfway.
     let worded = cluster
         .flights
         .arriving(now)
-        .filter(|it| it.ends != Instant::NEVER && matches!(meaning(it, cluster, None), Meaning::Says(_)));
-    let halfway = worded.max_by_key(|it| it.sent).map_or(now, |it| it.sent + Duration(it.ends.since(it.sent).0 / 2));
+        .filter(|flight| flight.ends != Instant::NEVER && matches!(meaning(flight, cluster, None), Meaning::Says(_)));
+    let halfway = worded
+        .max_by_key(|flight| flight.sent)
+        .map_or(now, |flight| flight.sent + Duration(flight.ends.since(flight.sent).0 / 2));
     let drawn = now + Duration((halfway.since(now).0 as f64 * motion) as u64);
     Picture {
         cluster,
