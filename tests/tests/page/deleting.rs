@@ -42,6 +42,10 @@ fn a_click_twice_deletes_no_branch_and_what_is_deleted_comes_back(page: &Page) {
         page.click("[data-do=extend]");
         wait_until(10.0, "a longer branch", || past(page)["end_us"] != end);
     });
+    let end = past(page)["end_us"].clone();
+    page.click("[data-do=extend]");
+    wait_until(10.0, "a branch that is longer again", || past(page)["end_us"] != end);
+    assert!(runs(page).contains("Branch 1"));
     let shown = past(page);
 
     page.click("[data-do='delete 1']");

@@ -34,6 +34,13 @@ fn a_frame_with_the_smallest_sandbox_searches_and_leaves_the_history_alone() {
         });
         assert_eq!(page.eval("return history.length"), steps);
 
+        page.load(&serve_text(format!(
+            "<iframe sandbox='allow-scripts allow-same-origin' width=1200 height=780
+               src='{}?nodes=1&verdict=persist_vote'></iframe>",
+            page.address()
+        )));
+        page.in_frame(|| says(page, "#story .change-answer", "Unsafe."));
+
         page.load(&frame("allow-popups allow-popups-to-escape-sandbox"));
         page.in_frame(|| {
             says(page, ".lesson", "of 4");

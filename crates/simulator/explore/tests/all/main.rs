@@ -2,6 +2,7 @@
 
 mod deep_cases;
 mod founding;
+mod harms;
 mod put_back;
 mod random_runs;
 mod replaced_disks;
