@@ -203,7 +203,7 @@ impl<'a> Past<'a> {
         self.step(position, steps)
     }
 
-    /// Like [`Past::last_step`] for any event. Also returns the node before that step.
+    /// Like `last_step` for any event. Also returns the node before that step.
     pub fn last_step_with_start(&self, at: Instant, is_wanted: &dyn Fn(&NodeEvent) -> bool) -> Option<(Node, Step)> {
         let (position, steps) = self.find(at, is_wanted)?;
         Some((self.before(position, steps)?.0.into_node(), self.step(position, steps)?))

@@ -305,7 +305,7 @@ fn end_of(run: &Run, now: Instant) -> Instant {
     if run.id == LIVE { now.max(run.end()) } else { run.end() }
 }
 
-/// Returns the text, shortened to [`TEXT_BYTES_MAX`].
+/// Returns the text, shortened to `TEXT_BYTES_MAX`.
 pub fn cut(text: &str) -> String {
     text[..text.floor_char_boundary(TEXT_BYTES_MAX)].to_owned()
 }

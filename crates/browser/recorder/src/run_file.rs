@@ -12,7 +12,7 @@
 //!     0 (4 bytes)
 //! ```
 //!
-//! After a rollback, a section for each earlier run follows: [`RunFilePart::Earlier`], then its parts.
+//! After a rollback, a section for each earlier run follows: `RunFilePart::Earlier`, then its parts.
 //!
 //! A file can come from anybody, so it is read twice. The first pass checks it part by part, each within a memory limit
 //! (`node::bounded_decode`), and keeps nothing. Runs are rebuilt only in the second pass. Refusing a file therefore never costs more memory

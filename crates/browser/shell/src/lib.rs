@@ -1,7 +1,7 @@
-//! Connects the [`Model`](model::Model) to the browser: it passes on events, and carries out effects on Workers,
+//! Connects the `Model` to the browser: it passes on events, and carries out effects on Workers,
 //! storage, clipboard and address.
 //!
-//! [`host`] holds the model. Everything else here calls it, and only [`effects`] and [`later_effects`] call everything
+//! `host` holds the model. Everything else here calls it, and only `effects` and `later_effects` call everything
 //! else.
 
 #![cfg(target_arch = "wasm32")]

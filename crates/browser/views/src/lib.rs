@@ -3,8 +3,8 @@
 //! Text and everything that can have the focus is HTML, written with Leptos. Pictures with thousands of parts are drawn
 //! on canvases. The recorder draws the timeline on its own canvas.
 //!
-//! The first election needs no views: `www/index.html` has an empty place for every panel, and [`ring::painter`] draws
-//! the nodes. [`layout`] puts all other views in their places afterwards. The features add theirs through [`later`].
+//! The first election needs no views: `www/index.html` has an empty place for every panel, and `ring::painter` draws
+//! the nodes. `layout` puts all other views in their places afterwards. The features add theirs through `later`.
 
 #![cfg(target_arch = "wasm32")]
 // The component macro declares everything that it writes `pub`, whatever the component itself declares.

@@ -2,7 +2,7 @@
 //!
 //! A rollback has these steps, in a new epoch:
 //!
-//! 1. The page shows what the rollback will undo, and a person confirms it (`rollback_cost.rs`, [`Recording::go_live`]).
+//! 1. The page shows what the rollback will undo, and a person confirms it (`rollback_cost.rs`, `Recording::go_live`).
 //! 2. The host writes and flushes the logs of *all* members for the new epoch. The cluster keeps running ([`FileCommand::Prepare`]).
 //! 3. The page terminates all Workers and answers its clients ([`FromRecorder::Stop`], answered by `ToRecorder::Stopped`).
 //! 4. The host writes the epoch record ([`FileCommand::Commit`]). **This is the commit point**: after a failure before it, the old epoch is

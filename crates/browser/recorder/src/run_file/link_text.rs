@@ -14,7 +14,7 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(&alphabet::URL_SAFE, NO_PAD.w
 /// The last character of every link. It has no value.
 const END: char = 'E';
 
-/// Returns the bytes as characters of six bits each, with [`END`] after them.
+/// Returns the bytes as characters of six bits each, with `END` after them.
 pub fn to_base64(bytes: &[u8]) -> String {
     let mut base64 = BASE64.encode(bytes);
     base64.push(END);

@@ -88,7 +88,7 @@ pub(super) struct Excerpt {
     pub(super) segments: Vec<NodeSegment>,
 }
 
-/// Runs the futures of one question. Create it from the answer to [`Begin`](crate::messages::DecisionRequest::Begin),
+/// Runs the futures of one question. Create it from the answer to [`crate::messages::BeginDecision`],
 /// and pass it each batch.
 pub struct OtherSeeds {
     setup: Setup,
@@ -113,7 +113,7 @@ impl OtherSeeds {
         Ok(OtherSeeds { setup, simulation })
     }
 
-    /// Runs a batch. Returns the result for [`Next`](crate::messages::DecisionRequest::Next), also if the batch fails.
+    /// Runs a batch. Returns the result for [`crate::messages::NextBatch`], also if the batch fails.
     pub fn run(&self, batch: &[u8]) -> Vec<u8> {
         let batch = codec::decode(batch).map_err(|why| why.to_string());
         codec::encode(&batch.and_then(|batch| self.tally(batch)))

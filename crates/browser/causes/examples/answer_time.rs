@@ -1,6 +1,6 @@
 //! Measures how long *Why?* takes in a long run of five nodes.
 //!
-//! `cargo run --release --package recorder --example why -- MINUTES OPERATIONS_PER_SECOND`
+//! `cargo run --release --package causes --example answer_time -- MINUTES OPERATIONS_PER_SECOND`
 
 use std::time::Instant as WallInstant;
 
